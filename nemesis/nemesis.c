@@ -98,6 +98,14 @@ static int skip(struct nemesis *nemesis, size_t which, const struct aim *aim, bo
   return (int)reason->code;
 }
 
+/* A command ends the turn only with its heal, so that a fault during it can hit the same shard. */
+static void end_shard_turn(struct nemesis *nemesis, const struct aim *aim) {
+  const struct facts facts = nemesis_facts(nemesis);
+  const int hit = facts_next_leader(&facts, nemesis->last_shard_primary + 1, aim->targets);
+  if (hit >= 0 && (hit == facts.primary || aim->fault->at_primary))
+    nemesis->last_shard_primary = (size_t)hit;
+}
+
 static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct error *error) {
   struct schedule *schedule = &nemesis->schedule;
   const struct facts facts = nemesis_facts(nemesis);
@@ -108,9 +116,8 @@ static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct
   const struct nemesis_plan plan = *schedule_plan(schedule, which);
   const struct fault_observation before = nemesis_observation(nemesis, time_monotonic_ns());
   json_t *value = nemesis_fault_json(nemesis, &plan, &aim);
-  const int hit = facts_next_leader(&facts, nemesis->last_shard_primary + 1, aim.targets);
-  if (hit >= 0 && (hit == facts.primary || plan.fault->at_primary))
-    nemesis->last_shard_primary = (size_t)hit;
+  if (plan.fault->kind != FAULT_COMMAND)
+    end_shard_turn(nemesis, &aim);
   servers_watch(&nemesis->servers, nemesis->cluster, &aim);
   nemesis_write_history(nemesis, true, "install", value, time_monotonic_ns());
   const int status = fault_ops_of(plan.fault)->install(nemesis->cluster, &aim, error);
@@ -193,6 +200,8 @@ static void report_stuck(struct nemesis *nemesis, size_t which, json_t *value, c
 static void add_start_state(const struct nemesis *nemesis, const struct present *present, json_t *value) {
   if (present->began_ns == 0)
     return;
+  if (schedule_is_admin(&nemesis->schedule, present->plan.fault))
+    json_object_set_new(value, "admin", json_true());
   json_object_set_new(value, "began_ns", json_integer((json_int_t)present->began_ns));
   json_object_set_new(value, "seen", nemesis_observation_json(nemesis, &present->sight));
 }
@@ -249,6 +258,8 @@ int nemesis_heal_present(struct nemesis *nemesis, size_t which, struct error *er
      * recovers promptly or no operation has succeeded so far. */
     nemesis->healed_ns =
         !nemesis->cluster->system->traits.recovers_promptly && nemesis->healed_at > 0 ? now_ns : 0;
+    if (healed.plan.fault->kind == FAULT_COMMAND)
+      end_shard_turn(nemesis, &healed.aim);
     start_exit_grace(nemesis, &healed, now_ns);
     report_healed(nemesis, &healed, value, now_ns);
     nemesis_restart_dead(nemesis, NULL);
@@ -386,6 +397,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   made->cluster = cluster;
   made->primary = made->old_primary = -1;
   made->schedule.script.blind_to = nemesis_unobservable_counters(cluster);
+  made->schedule.command_ns = cluster->system->action_ns;
   made->synced_start = options->synced_start;
   made->event = event;
   made->event_context = context;
@@ -468,9 +480,7 @@ static void update_primary(struct nemesis *nemesis) {
   }
   if (nemesis->primary >= 0 && nemesis->primary != primary && !nemesis->has_shards)
     nemesis->old_primary = nemesis->primary;
-  nemesis->primary = primary;
-  if (nemesis->cluster->membership)
-    membership_note_primary(nemesis->cluster->membership, primary);
+  nemesis->primary = nemesis->cluster->primary = primary;
 }
 
 void nemesis_note_node(struct nemesis *nemesis, size_t node, const struct node_facts *facts) {

@@ -105,6 +105,8 @@ struct cluster_options {
    * strings; may be NULL. `old` is a second such list, added only for a node that runs the older build; NULL
    * if there is no older build. */
   const char *const *variables, *const *old;
+  const char *inject,
+      *heal;                /* The commands of the fault `command`, or NULL. They must outlive the cluster. */
   const char *directory;    /* Parent of nodes/<name>/, which holds a node's data/, log and crash files. */
   const char *const *extra; /* Extra arguments for every node, NULL-terminated. May be NULL. */
   /* Files for every node, at most CLUSTER_FILES_MAX; a NULL `flag` ends the list. May be NULL. */
@@ -324,12 +326,13 @@ int nemesis_schedule_visit(const char *path, const struct cluster *cluster, sche
  * cluster whenever it is due. The name must be in the catalogue. The nodes need not be running. */
 bool nemesis_cannot_inject(const struct cluster *cluster, const char *fault, struct error *why);
 
-/* The fault `command` is available if this variable has the number of an inherited SOCK_SEQPACKET socket.
+/* For the commands on an external system, this variable has the number of an inherited SOCK_SEQPACKET socket.
  * Each request on it gets a struct error as its response, when the user's command has ended. */
 #define FAULT_COMMANDS_SOCKET "ASSAY_FAULT_COMMANDS"
 struct fault_command_request {
   bool heals;
-  size_t node; /* The index of the target of an injection. */
+  size_t node;   /* The index of the target of an injection. */
+  size_t action; /* The number of the system's action, from 1; 0 for --inject. */
 };
 
 struct nemesis;
@@ -350,6 +353,7 @@ struct nemesis;
  *   seen      when installed: {"primary": "n2", "operation": …, "log-index": …, "term": …, "election": …,
  *             "snapshot": …, "since_election_ms": …}
  *   began_ns  when installed or skipped after several steps: the start time, to which "seen" then refers
+ *   admin     true beside "began_ns" for an operator's work, which affects the system from then on
  *   step      for an act: its number
  *   crash     for the act in which a crash point crashes: {"node", "place", "preceding"}
  *   trigger   for an entry that waits for a line of a log: that entry
@@ -412,6 +416,8 @@ void nemesis_revive(struct nemesis *nemesis);
  * could not be undone. May be called only once. */
 void nemesis_stop(struct nemesis *nemesis,
                   void (*healed)(void *context, int status, const struct error *error), void *context);
+/* Returns how long nemesis_stop() goes on after the last event of a fault. */
+int64_t nemesis_stop_limit_ns(const struct system_description *system);
 /* nemesis_stop() waits until drifted clocks show the true time, and emits {"event": "awaiting-clocks"} every
  * second meanwhile. This turns that off, for a cluster that is about to end. */
 void nemesis_abandon_clocks(struct nemesis *nemesis);

@@ -61,8 +61,10 @@ static int restore(struct nemesis *nemesis, struct error *error) {
   return status;
 }
 
-static void restart_deadline(struct nemesis *nemesis) {
-  nemesis->stop_by_ns = time_monotonic_ns() + system_scale_ns(nemesis->cluster->system, STOP_TIMEOUT_NS);
+int64_t nemesis_stop_limit_ns(const struct system_description *system) {
+  const int64_t usual_ns = system_scale_ns(system, STOP_TIMEOUT_NS), commands_ns = system->action_ns / 4 * 9;
+  return usual_ns > commands_ns ? usual_ns
+                                : commands_ns; /* An action that times out, its undo, and a margin */
 }
 
 /* Heals the active faults in reverse order, because a later fault may depend on an earlier one. A fault whose
@@ -79,7 +81,7 @@ static void heal_all(struct nemesis *nemesis) {
     if (status < 0 || (awaits_clock && nemesis->abandons_clocks)) {
       schedule_healed(schedule, i, time_monotonic_ns());
     } else if (awaits_clock) {
-      restart_deadline(nemesis);
+      nemesis->progress_ns = time_monotonic_ns();
       nemesis_emit_awaiting_clocks(nemesis);
     }
   }
@@ -116,7 +118,8 @@ static void on_stop(uv_timer_t *timer) {
   heal_all(nemesis);
   nemesis_restart_dead(nemesis, NULL);
   const int goes_on = restore_members(nemesis, &members);
-  if (goes_on && time_monotonic_ns() < nemesis->stop_by_ns) {
+  if (goes_on &&
+      time_monotonic_ns() < nemesis->progress_ns + nemesis_stop_limit_ns(nemesis->cluster->system)) {
     uv_timer_start(&nemesis->timer, on_stop, STOP_POLL_MS, 0);
     return;
   }
@@ -156,7 +159,7 @@ void nemesis_stop(struct nemesis *nemesis,
   report_missed(nemesis);
   nemesis_emit_places(nemesis);
   nemesis->stopping = true;
-  restart_deadline(nemesis);
+  nemesis->progress_ns = time_monotonic_ns();
   nemesis->healed = healed;
   nemesis->healed_context = context;
   uv_timer_start(&nemesis->timer, on_stop, 0, 0);

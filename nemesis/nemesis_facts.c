@@ -24,7 +24,7 @@ static struct facts fixed_facts(const struct cluster *cluster) {
                         .leaderless = !cluster->system->reports_primary,
                         .initial_members = cluster_initial_size(cluster),
                         .external = cluster->system->external,
-                        .has_commands = cluster->system->external && getenv(FAULT_COMMANDS_SOCKET),
+                        .has_commands = cluster->inject.command != NULL,
                         .roles = roles_of(cluster->system, cluster_initial_size(cluster))};
   for (int i = 0; i < CAPABILITIES; i++)
     facts.lacks[i] = cluster_lacks(cluster, (enum capability)i);

@@ -33,7 +33,7 @@ struct nemesis {
   /* Number of the last fault that was skipped after its injection had begun. `failed` has the reason. */
   uint64_t failed_number;
   struct error failed;
-  int64_t stop_by_ns;            /* Deadline for the heals that nemesis_stop() waits for. */
+  int64_t progress_ns;           /* The time from which nemesis_stop_limit_ns() counts */
   struct history_writer *writer; /* NULL after a write error, which also stops the planning of faults. */
   void (*event)(void *context, const char *json);
   void *event_context;

@@ -156,6 +156,12 @@ static void add_roles(struct words *variables, const struct system_start *start)
     words_add(&addresses, "%s:%d", start->nodes[i].host, start->nodes[i].port);
   add_role_addresses(variables, "NODES", system, (const char *const *)addresses.items,
                      start->initial_members);
+  if (start->command) {
+    const struct system_node *primary = &start->nodes[start->primary];
+    words_add(variables, "PRIMARY=%s:%d", primary->host, primary->port);
+    add_list(variables, "NODES", (const char *const *)addresses.items,
+             system_serving_nodes(system, start->initial_members));
+  }
   words_free(&addresses);
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
     char *name = role_variable("PEERS", &system->roles[i]);
@@ -190,7 +196,9 @@ struct words system_node_command(const struct system_start *start) {
   const struct system_role *role = &system->roles[role_index];
   const struct node_range peers = system_role_nodes(system, start->initial_members, role_index);
   const char *name = start->nodes[start->self].name, *command = role->start;
-  if (start->joins)
+  if (start->command)
+    command = start->command;
+  else if (start->joins)
     command = role->join;
   else if (role->bootstrap && start->first_start && start->self == peers.first)
     command = role->bootstrap;

@@ -12,12 +12,14 @@
 
 #include "base/operations/consistency.h"
 #include "base/operations/models.h"
+#include "systems/actions.h"
 #include "systems/storage_clients.h"
 
 #define KEYS_MAX 40
 #define ROLE_NAME_MAX 24
 #define ROLE_KEYS 6
 #define BUILTIN_CLIENTS 64
+#define ACTION_NS (20 * NS_PER_S)
 
 struct reading {
   struct description_source source;
@@ -51,6 +53,11 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"version", FLAG_STRING, &system->version, NULL, NULL, 0, 0},
        .syntax = VALUE_COMMAND,
+       .is_recent = true},
+      {{"action", FLAG_STRING}, .syntax = VALUE_COMMAND, .is_recent = true},
+      {{"undo", FLAG_STRING}, .syntax = VALUE_COMMAND, .is_recent = true},
+      {{"action-time", FLAG_DURATION, &system->action_ns, NULL, NULL, 1e8, 3600e9},
+       .syntax = VALUE_NUMBER,
        .is_recent = true},
       {{"snapshots", FLAG_STRING, &system->snapshots, NULL, NULL, 0, 0}, .syntax = VALUE_FLAGS},
       {{"clients", FLAG_INT, &system->clients, NULL, NULL, 1, 4096}, .syntax = VALUE_NUMBER},
@@ -282,6 +289,8 @@ static int take(void *context, const struct description_key *key, const char *va
     return REFUSE(reading, line, "%s has no value", name);
   if (strcmp(name, "role") == 0)
     return begin_role(reading, value, line);
+  if (strcmp(name, "action") == 0 || strcmp(name, "undo") == 0)
+    return actions_take(&reading->source, line, reading->system, name, value);
   if (strcmp(name, "peer") == 0)
     reading->peer_line[reading->system->role_count] = line;
   *seen = line;
@@ -558,6 +567,7 @@ static int check(const struct reading *reading, struct system_description *syste
                   "line of JSON each");
   int status = check_models(reading, system) ?: find_builtin(reading, system);
   apply_choices(reading, system);
+  system->action_ns = system->action_ns ?: system_scale_ns(system, ACTION_NS);
   system->nodes_line = line_of(reading, "nodes");
   system->faults_line = line_of(reading, "faults");
   system->version_line = line_of(reading, "version");
@@ -632,6 +642,10 @@ void system_free(struct system_description *system) {
     char *const own[] = {role->name, role->start, role->bootstrap, role->join, role->peer, role->between};
     for (size_t i = 0; i < ARRAY_SIZE(own); i++)
       free(own[i]);
+  }
+  for (size_t i = 0; i < system->action_count; i++) {
+    free((char *)system->actions[i].command);
+    free((char *)system->actions[i].undo);
   }
   words_free(&system->variables);
   words_free(&system->models);

@@ -10,6 +10,14 @@
 #include "base/containers/words.h"
 
 #define SYSTEM_NODES_MAX 9
+#define SYSTEM_ACTIONS_MAX 12
+#define ACTION_NAME_MAX 24
+
+/* Something that an operator does to a running system. */
+struct system_action {
+  char name[ACTION_NAME_MAX + 1];
+  const char *command, *undo; /* `undo` may be NULL */
+};
 
 /* A group of nodes that run the same commands. */
 struct system_role {
@@ -55,6 +63,9 @@ struct system_description {
   size_t role_count;
   char *setup;   /* command to run once after all nodes have started, or NULL */
   char *version; /* command that prints the system's version, or NULL */
+  struct system_action actions[SYSTEM_ACTIONS_MAX];
+  size_t action_count;
+  int64_t action_ns; /* the time limit of an action, an undo or a change of members */
   char *client;
   char *probe; /* for the built-in clients s3 and posix, the command that tries their features; otherwise NULL
                 */
@@ -174,10 +185,13 @@ struct system_node {
 struct system_start {
   const struct system_description *system;
   const struct system_node *nodes;
-  size_t initial_members;          /* number of leading `nodes` that form PEERS */
-  size_t self;                     /* index of the node to start */
-  bool joins;                      /* the node joins a running cluster, using `join` */
-  bool first_start;                /* the node has never run: `bootstrap` applies */
+  size_t initial_members; /* number of leading `nodes` that form PEERS */
+  size_t self;            /* index of the node to start */
+  bool joins;             /* the node joins a running cluster, using `join` */
+  bool first_start;       /* the node has never run: `bootstrap` applies */
+  /* If `command` is set, it runs instead of the node, and also gets PRIMARY and NODES. */
+  const char *command;
+  size_t primary;
   const char *run;                 /* the value of RUN */
   const char *shared;              /* the value of SHARED, or NULL */
   const char *const *variables[2]; /* Extra lists of "NAME=value"; later entries win. Each may be NULL. */

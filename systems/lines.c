@@ -147,7 +147,7 @@ static bool could_be_key(const struct lines *lines, const struct line *head, con
     return true;
   if (is_assignment(head, line) || description_matches(line->rest, "^:[^ \t]"))
     return false;
-  if (line->key->syntax == VALUE_COMMAND && is_given_elsewhere(lines, head, line))
+  if (line->key->syntax == VALUE_COMMAND && !line->key->is_recent && is_given_elsewhere(lines, head, line))
     return false;
   const char *text = skip_blanks(line->rest);
   if (has_equals(line) || *line->rest == ':')
@@ -169,7 +169,8 @@ static int classify(const struct lines *lines, const struct line *head, const st
     *continues = value->text.size == 0;
     return 0;
   }
-  if (line->key->is_recent || !could_be_key(lines, head, line))
+  if ((line->key->is_recent && strcmp(head->key->flag.name, "action") != 0) ||
+      !could_be_key(lines, head, line))
     return 0;
   return SOURCE_REFUSE(
       lines->source, line->number,

@@ -357,6 +357,8 @@ static int check_settings(struct doctor *doctor, char **names, int count, struct
                      "--provider %s: only this machine can be probed; assay run checks the hosts before it "
                      "starts the nodes",
                      provider);
+  if (cluster_settings_system(&doctor->cluster, error) != 0)
+    return ERR_BAD_INPUT;
   int status = doctor->nemesis ? add_requested(doctor, doctor->nemesis, error) : 0;
   for (int i = 0; i < count && status == 0; i++)
     status = add_requested(doctor, names[i], error);

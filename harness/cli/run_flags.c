@@ -177,6 +177,10 @@ static int choose_consistency(struct settings *s, struct error *error) {
   return 0;
 }
 
+static bool has_commands(const struct settings *s) {
+  return s->inject || s->cluster.system->action_count > 0;
+}
+
 static int check_commands(const struct settings *s, struct error *error) {
   if (!s->inject && !s->heal)
     return 0;
@@ -184,10 +188,6 @@ static int check_commands(const struct settings *s, struct error *error) {
     return error_set(
         error, ERR_BAD_INPUT,
         "--inject and --heal belong together: give both a command, such as --heal true if the fault ends by itself");
-  if (!s->cluster.system->external)
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "--inject is for a system that already runs (--dir, --s3 or the key 'external'); use --nemesis for this one");
   return 0;
 }
 
@@ -221,7 +221,8 @@ static int choose_faults(struct settings *s, struct error *error) {
   else if (!s->nemesis)
     s->nemesis = "none";
   const int status = fault_list_check(s->nemesis, error);
-  if (status != 0 || settings_scaled_ns(NS_PER_S, system) == NS_PER_S || (system->external && !s->inject))
+  if (status != 0 || settings_scaled_ns(NS_PER_S, system) == NS_PER_S ||
+      (system->external && !has_commands(s)))
     return status;
   struct tempo tempo = {0};
   mix_tempo(s->nemesis, &tempo);
@@ -333,8 +334,11 @@ static void warn_of_unused_flags(const struct settings *s, struct settings *give
        "the description lacks `questions primary`; use --fault-duration"},
       {is_running, " old vagrant-directory crashes availability-transfer follow-up until-failover ",
        "Assay does not control the nodes of a system that already runs"},
-      {is_running && (!s->inject || (strcmp(s->nemesis, "none") == 0 && !s->schedule && s->paces.count == 0)),
+      {is_running &&
+           (!has_commands(s) || (strcmp(s->nemesis, "none") == 0 && !s->schedule && s->paces.count == 0)),
        " fault-interval fault-duration ", "this run has no faults; see --inject"},
+      {!s->schedule && s->paces.count == 0 && !strstr(s->nemesis, "command"), " inject ",
+       "--nemesis does not list command"},
       {!is_running && s->cluster.provider != PROVIDER_NETNS, " pcap link ",
        "only the provider netns creates links"},
   };

@@ -222,6 +222,8 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
       .old = (const char *const *)old.items,
       .hosts = host_flags_hosts(&settings->hosts),
       .keep = options->keep,
+      .inject = options->inject,
+      .heal = options->heal,
       .directory = options->directory,
       .extra = settings->master_flags.items,
       .files = options->certificates ? secure_files(options->certificates, TLS_MASTER, &files) : NULL,

@@ -34,9 +34,10 @@
 /* Options of an owner. Everything that they point to must outlive the owner. */
 struct owner_options {
   const struct cluster_settings *cluster;
-  const char *directory;    /* receives nodes/<name>/ for each master and worker */
-  const char *certificates; /* directory with the TLS certificates (secure.h); NULL without TLS */
-  const char *pcap;         /* file for a capture of the network traffic; NULL for none */
+  const char *directory;     /* receives nodes/<name>/ for each master and worker */
+  const char *certificates;  /* directory with the TLS certificates (secure.h); NULL without TLS */
+  const char *pcap;          /* file for a capture of the network traffic; NULL for none */
+  const char *inject, *heal; /* the commands of the fault `command`; NULL for none */
   uint64_t cluster_id;
   const struct flag_list *mount_roots; /* mount roots of the workers; NULL if none */
   bool node_workers; /* run a worker on each node; the "cluster" event has its address as "worker" */

@@ -62,6 +62,10 @@ void evidence_write(const struct run_evidence *evidence) {
       "sizes", file_sizes(evidence->run, system->log_errors != NULL));
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
     json_object_set_new(document, truths[i].name, json_boolean(*((const bool *)&all + truths[i].offset)));
+  json_t *actions = json_array();
+  for (size_t i = 0; i < system->action_count; i++)
+    json_array_append_new(actions, json_string(system->actions[i].name));
+  json_object_set_new(document, "actions", actions);
   if (outcome->least_free_bytes < SPACE_LOW_BYTES)
     document_set(document, "least_free_bytes", outcome->least_free_bytes);
   json_object_set_new(document, "out_of_space", json_boolean(outcome->out_of_space));
@@ -123,6 +127,10 @@ static void take_document(struct stored_run *stored) {
       .time_scale = document_number(stored->test, "time_scale", 1),
       .roles = {{.serves = true}, {.nodes = serving > 0 && serving < nodes ? nodes - serving : 0}},
       .role_count = 2};
+  const json_t *actions = json_object_get(document, "actions");
+  for (size_t i = 0; i < json_array_size(actions) && i < SYSTEM_ACTIONS_MAX; i++)
+    snprintf(stored->system.actions[stored->system.action_count++].name, ACTION_NAME_MAX + 1, "%s",
+             json_string_value(json_array_get(actions, i)) ?: "");
   stored->settings = settings_defaults(system_own());
   stored->settings.cluster.system = &stored->system;
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
@@ -171,6 +179,7 @@ int evidence_load(const char *run, struct stored_run *stored, struct error *erro
         " is damaged or from a later version: get a complete copy, or use the version that made the run",
         run);
   take_document(stored);
+  cluster_settings_system(&stored->settings.cluster, NULL);
   if (settings_from_json(stored->test, &stored->settings, &cause) != 0 ||
       (!stored->evidence.lacking &&
        settings_check_workload(&stored->system, settings_recorded_workload(&stored->settings),

@@ -1,4 +1,5 @@
-/* fault_commands.h: controls the process that executes --inject and --heal for the nemesis.
+/* fault_commands.h: controls the process that executes --inject, --heal and the actions on an external
+ * system.
  *
  * That process has its own session and ignores stop signals. When the run ends in any way, even by SIGKILL,
  * it heals a fault that is still active. It holds the guard's socket (guard.h), so the removal follows the
@@ -14,7 +15,8 @@ struct fault_commands {
   int lifeline; /* No child inherits it, so it closes with the run even if a client is stuck */
 };
 
-/* Does nothing without --inject. The output of the commands goes to logs/commands.log in `run`. */
+/* Does nothing if there are no such commands. The output of the commands goes to logs/commands.log in `run`.
+ */
 int fault_commands_start(const struct settings *settings, const char *run, struct fault_commands *commands,
                          struct error *error);
 

@@ -20,12 +20,16 @@ struct cluster_hosts host_flags_hosts(const struct host_flags *flags) {
                                 .own_clocks = flags->clocks != NULL};
 }
 
-static int find_system(struct cluster_settings *settings, struct error *error) {
+int cluster_settings_system(struct cluster_settings *settings, struct error *error) {
   struct system_description *found = NULL;
   const int status =
       settings->system || !settings->system_name ? 0 : system_find(settings->system_name, &found, error);
   if (!settings->system)
     settings->system = found ? found : system_own();
+  const struct system_description *system = settings->system;
+  catalogue_clear_actions();
+  for (size_t i = 0; i < system->action_count; i++)
+    catalogue_add_action(system->actions[i].name, system->actions[i].undo != NULL, system->external);
   return status;
 }
 
@@ -33,8 +37,9 @@ int cluster_settings_check_faults(const struct system_description *system, struc
   struct error why = {0};
   if (!system->faults)
     return 0;
-  if (system->external && strcmp(system->faults, "none") != 0)
-    error_set(&why, ERR_BAD_INPUT, "an external system gets faults only from --inject: remove this line");
+  if (system->external && system->action_count == 0 && strcmp(system->faults, "none") != 0)
+    error_set(&why, ERR_BAD_INPUT,
+              "an external system gets faults only from --inject and its actions: remove this line");
   else if (fault_list_check(system->faults, &why) == 0)
     return 0;
   return error_set(error, ERR_BAD_INPUT, "%s/system:%d: faults: %s", system->directory, system->faults_line,
@@ -42,7 +47,7 @@ int cluster_settings_check_faults(const struct system_description *system, struc
 }
 
 int cluster_settings_nodes(struct cluster_settings *settings, struct error *error) {
-  int status = find_system(settings, error);
+  int status = cluster_settings_system(settings, error);
   if (status == 0 && strcmp(settings->provider_name, "vagrant") == 0)
     status = vagrant_hosts(&settings->hosts, error);
   if (settings->nodes == 0)
@@ -198,7 +203,7 @@ static int choose_provider(struct cluster_settings *settings, struct error *erro
 }
 
 int cluster_settings_resolve(struct cluster_settings *settings, struct error *error) {
-  int status = find_system(settings, error);
+  int status = cluster_settings_system(settings, error);
   if (settings->inside)
     settings->provider = PROVIDER_NETNS;
   else if (status == 0)

@@ -93,6 +93,12 @@ struct cluster_settings {
            "mean time from healing one fault to injecting the next", 1e6, 3600e9),                           \
       FLAG("fault-duration", FLAG_DURATION, duration_ns, "TIME", "mean duration of a fault", 1e6, 3600e9)
 
+#define COMMAND_FLAGS(inject, heal)                                                                          \
+  FLAG("inject", FLAG_STRING, inject, "COMMAND",                                                             \
+       "shell command that starts the fault command (docs/how-to/fault-commands.md)", 0, 0),                 \
+      FLAG("heal", FLAG_STRING, heal, "COMMAND",                                                             \
+           "shell command that ends that fault; it also runs after an interruption", 0, 0)
+
 #define SEQUEL_FLAGS(follow_ups, until_failover_ns)                                                          \
   FLAG("follow-up", FLAG_STRING, follow_ups, "FAULTS",                                                       \
        "hit a node again with one of these faults soon after a random fault or an election", 0, 0),          \
@@ -129,6 +135,9 @@ int cluster_settings_check_faults(const struct system_description *system, struc
 /* Resolves only the system, the hosts and the number of nodes. cluster_settings_check() includes this
  * step. */
 int cluster_settings_nodes(struct cluster_settings *settings, struct error *error);
+
+/* Only loads the system, and adds its actions to the catalogue of faults. */
+int cluster_settings_system(struct cluster_settings *settings, struct error *error);
 
 /* Converts the flags to a struct cluster_hosts, which points into `flags`. */
 struct cluster_hosts host_flags_hosts(const struct host_flags *flags);

@@ -108,11 +108,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
        "inject the scripted faults in FILE (docs/reference/faults-and-schedules.md); no random faults unless "
        "--nemesis is given",
        0, 0},
-      {"inject", FLAG_STRING, &s->inject, "COMMAND",
-       "shell command that starts a fault in a running system: --dir, --s3 or external (docs/how-to/fault-commands.md)",
-       0, 0},
-      {"heal", FLAG_STRING, &s->heal, "COMMAND",
-       "shell command that ends that fault; it also runs after an interruption", 0, 0},
+      COMMAND_FLAGS(&s->inject, &s->heal),
       PACE_FLAGS(&s->paces, &s->fault_interval_ns, &s->fault_duration_ns),
       SEQUEL_FLAGS(&s->follow_ups, &s->until_failover_ns),
       PLACE_FLAGS(&s->places, &s->synced_start),

@@ -61,13 +61,17 @@ static void set_log_trigger(json_t *entry, const json_t *trigger) {
 static json_t *entry_of(const struct timeline *timeline, const struct timeline_fault *fault) {
   const int64_t began_ns = document_integer(fault->event, "began_ns", fault->installed_ns);
   const int64_t held_ns = fault->skipped ? began_ns : fault->installed_ns;
-  const int64_t ended_ns = fault->skipped ? fault->installed_ns : fault->ended_ns;
+  int64_t ended_ns = fault->skipped ? fault->installed_ns : fault->ended_ns;
+  if (fault->work_began_ns != 0) /* The commands take their time again in a replay. */
+    ended_ns = fault->skipped ? began_ns : fault->heal_began_ns;
   json_t *entry = json_pack("{s:s, s:s, s:I}", "fault", fault->name, "family", fault->family, "at_ms",
                             (json_int_t)((began_ns - timeline->load_began_ns) / NS_PER_MS));
   if (held_ns != began_ns)
     document_set(entry, "took_ms", (held_ns - began_ns) / NS_PER_MS);
   if (ended_ns != 0)
     document_set(entry, "for_ms", (ended_ns - held_ns) / NS_PER_MS);
+  if (fault->work_began_ns != 0 && ended_ns != 0)
+    document_set(entry, "_heal_ms", (fault->healed_ns - ended_ns) / NS_PER_MS);
   if (fault->skipped || fault->optional)
     json_object_set_new(entry, "optional", json_true());
   const json_t *seen = json_object_get(fault->event, "seen");
@@ -103,11 +107,21 @@ static json_t *absent(const struct timeline *timeline) {
   return faults;
 }
 
+/* A slow command is reported after the faults that began while it ran. */
+static void insert_in_order(json_t *faults, json_t *entry, bool is_slow) {
+  size_t at = json_array_size(faults);
+  while (is_slow && at > 0 &&
+         document_integer(json_array_get(faults, at - 1), "at_ms", 0) > document_integer(entry, "at_ms", 0))
+    at--;
+  json_array_insert_new(faults, at, entry);
+}
+
 json_t *recorded_schedule(const struct timeline *timeline, int64_t nodes, int64_t seed) {
   json_t *faults = json_array();
   for (size_t i = 0; i < timeline->fault_count; i++)
     if (was_started(&timeline->faults[i]))
-      json_array_append_new(faults, entry_of(timeline, &timeline->faults[i]));
+      insert_in_order(faults, entry_of(timeline, &timeline->faults[i]),
+                      timeline->faults[i].work_began_ns != 0);
   return json_pack("{s:i, s:I, s:{s:I, s:I, s:o}, s:o}", "schedule", 1, "nodes", (json_int_t)nodes,
                    "_recorded", "seed", (json_int_t)seed, "load_began_ns",
                    (json_int_t)timeline->load_began_ns, "absent", absent(timeline), "faults", faults);
@@ -127,8 +141,8 @@ static int64_t append_kept(json_t *faults, const json_t *recorded, const bool *k
     if (!json_object_get(json_object_get(fault, "on"), "log"))
       make_timed(fault);
     document_set(fault, "at_ms", at_ms + shift_ms);
-    const int64_t end_ms =
-        at_ms + shift_ms + document_integer(fault, "took_ms", 0) + document_integer(fault, "for_ms", 0);
+    const int64_t end_ms = at_ms + shift_ms + document_integer(fault, "took_ms", 0) +
+                           document_integer(fault, "for_ms", 0) + document_integer(fault, "_heal_ms", 0);
     last_ms = end_ms > last_ms ? end_ms : last_ms;
     json_array_append_new(faults, fault);
   }

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "nemesis/admin/job.h"
 #include "nemesis/clock/clock.h"
 #include "nemesis/cluster/limit.h"
 #include "nemesis/cluster/node.h"
@@ -112,6 +113,15 @@ struct cluster_node {
   struct node_worker *worker; /* NULL if the node has no worker (worker.h). */
 };
 
+/* For inject/command.c */
+struct command_state {
+  enum { COMMAND_IDLE, COMMAND_INJECTING, COMMAND_ACTIVE, COMMAND_HEALING, COMMAND_UNHEALED } phase;
+  size_t node;
+  struct job job;
+  struct error error; /* The result of the last command, which ended at `ended_ns` */
+  int64_t ended_ns;
+};
+
 struct cluster {
   uv_loop_t *loop;
   const struct provider_functions *functions;
@@ -137,11 +147,11 @@ struct cluster {
   struct disk_counters store_begun[CLUSTER_NODES_MAX];
   int *ports; /* Sockets that hold the reserved ports. */
   size_t port_count;
-  struct {
-    enum { COMMAND_IDLE, COMMAND_INJECTING, COMMAND_ACTIVE, COMMAND_HEALING, COMMAND_UNHEALED } state;
-    struct error error;  /* The result of the last command. */
-  } command;             /* For inject/command.c. */
-  struct places *places; /* NULL without CAN_PLACES */
+  char *directory;                                /* The parent of nodes/ and logs/ */
+  int primary;                                    /* As the nemesis knows it, or -1 */
+  struct system_action inject;                    /* From the options */
+  struct command_state commands[1 + ACTIONS_MAX]; /* By `action` of struct fault */
+  struct places *places;                          /* NULL without CAN_PLACES */
   struct {
     int64_t stage_ends_ns;
     struct json_t *report; /* Where the active fault has last crashed, or NULL */
@@ -222,6 +232,10 @@ size_t cluster_count_spares(const struct cluster_options *options);
 const char *cluster_lacks_members(const struct cluster *cluster, enum capability capability);
 /* Deletes all data of a node that is not running. The node joins the cluster when it next starts. */
 int cluster_wipe(struct cluster *cluster, size_t node, struct error *error);
+
+/* Starts a user's command with the variables of a node. Sets the job's `node` and `run`. */
+int described_start_job(const struct cluster *cluster, size_t index, const char *command, struct job *job,
+                        struct error *error);
 
 /* Selects the old or the current build for all later starts of the node. */
 void cluster_use_old_build(struct cluster *cluster, size_t node, bool old);

@@ -22,7 +22,18 @@ static void add_arguments(struct words *words, const struct cluster_node *node) 
   words_add_all(words, (const char *const *)cluster->extra.items);
 }
 
-struct words described_command(const struct cluster *cluster, size_t index) {
+/* Returns the primary, or else another running member, or else the node itself. */
+static size_t contact_of(const struct cluster *cluster, size_t index) {
+  if (cluster->primary >= 0)
+    return (size_t)cluster->primary;
+  for (size_t i = 0; i < cluster_serving_nodes(cluster); i++)
+    if (i != index && cluster->nodes[i].state == NODE_RUNNING && cluster_node_serves(cluster, i))
+      return i;
+  return index;
+}
+
+/* Without `command`, returns the command line of the node itself. */
+static struct words command_line(const struct cluster *cluster, size_t index, const char *command) {
   const struct cluster_node *node = &cluster->nodes[index];
   struct system_node nodes[CLUSTER_NODES_MAX];
   struct words data = {0};
@@ -45,14 +56,31 @@ struct words described_command(const struct cluster *cluster, size_t index) {
       .self = index,
       .joins = node->joins,
       .first_start = !node->has_run,
+      .command = command,
+      .primary = contact_of(cluster, index),
       .run = cluster->cluster_id,
       .shared = shared,
       .variables = {(const char *const *)cluster->variables.items,
                     node->old_build ? (const char *const *)cluster->old.items : NULL}});
-  add_arguments(&words, node);
   words_free(&data);
   free(shared);
   return words;
+}
+
+struct words described_command(const struct cluster *cluster, size_t index) {
+  struct words words = command_line(cluster, index, NULL);
+  add_arguments(&words, &cluster->nodes[index]);
+  return words;
+}
+
+int described_start_job(const struct cluster *cluster, size_t index, const char *command, struct job *job,
+                        struct error *error) {
+  struct words words = command_line(cluster, index, command);
+  job->node = cluster->nodes[index].name;
+  job->run = cluster->directory;
+  const int status = job_start(job, words.items, error);
+  words_free(&words);
+  return status;
 }
 
 void described_share_secret(struct cluster *cluster, enum provider provider) {

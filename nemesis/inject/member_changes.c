@@ -21,7 +21,6 @@ struct membership {
   struct members_interface interface;
   bool has_interface;
   uv_timer_t timer;
-  int primary;
   struct members seen;
   bool request_pending, restoring;
   /* `version` counts the changes of the desired state. `read_version` is its value when the last request to
@@ -53,7 +52,6 @@ static void start_polling(struct membership *membership) {
 struct membership *membership_new(struct cluster *cluster) {
   struct membership *membership = xcalloc(1, sizeof *membership);
   membership->cluster = cluster;
-  membership->primary = -1;
   membership->roster.nodes = cluster->size;
   membership->roster.initial_members = cluster->initial_members;
   roster_reset(&membership->roster);
@@ -87,10 +85,6 @@ void membership_set_interface(struct membership *membership, const struct member
 
 bool membership_has_interface(const struct membership *membership) {
   return membership->has_interface;
-}
-
-void membership_note_primary(struct membership *membership, int primary) {
-  membership->primary = primary;
 }
 
 /* -- The desired state ----------------------------------------------------------------------------------- */
@@ -224,7 +218,7 @@ static void request_change(struct membership *membership, struct roster_step ste
   char address[ADDRESS_SIZE + 16];
   snprintf(address, sizeof address, "%s:%d:%d", node->host, node->peer_port, node->client_port);
   membership->pending_step = step;
-  ask(membership, (size_t)membership->primary,
+  ask(membership, (size_t)membership->cluster->primary,
       &(struct members_request){.verb = verbs[step.action], .node = step.node, .address = address}, on_done);
 }
 
@@ -266,7 +260,7 @@ static void on_members(void *context, const struct members_answer *answer) {
     wait_for(membership, "cannot read the membership from the primary", answer->message);
     return;
   }
-  if (answer->members.leader != membership->primary) {
+  if (answer->members.leader != membership->cluster->primary) {
     error_set(&membership->wait_reason, ERR_UNAVAILABLE, "no primary is known");
     return;
   }
@@ -278,10 +272,11 @@ static void on_members(void *context, const struct members_answer *answer) {
 static void turn(struct membership *membership) {
   if (membership->request_pending || !membership->has_interface)
     return;
-  if (membership->primary < 0) {
+  if (membership->cluster->primary < 0) {
     error_set(&membership->wait_reason, ERR_UNAVAILABLE, "no primary is known");
     return;
   }
   membership->read_version = membership->version;
-  ask(membership, (size_t)membership->primary, &(struct members_request){.verb = MEMBERS_LOOK}, on_members);
+  ask(membership, (size_t)membership->cluster->primary, &(struct members_request){.verb = MEMBERS_LOOK},
+      on_members);
 }

@@ -15,9 +15,6 @@ void membership_free(struct membership *membership);
 void membership_set_interface(struct membership *membership, const struct members_interface *interface);
 bool membership_has_interface(const struct membership *membership);
 
-/* Sets the node that receives the requests; -1 if no primary is known. */
-void membership_note_primary(struct membership *membership, int primary);
-
 /* Sets the desired role of a node, and starts working towards it. */
 void membership_want(struct membership *membership, size_t node, enum member_role role);
 /* Keeps the node stopped while it is not a member. */

@@ -40,9 +40,8 @@ static const char *lack_reason(const struct fault *fault, const struct facts *fa
 }
 
 bool fault_unsuitable(const struct fault *fault, const struct facts *facts, struct error *error) {
-  if (fault->kind == FAULT_COMMAND && !facts->has_commands) {
-    error_set(error, ERR_UNSUPPORTED,
-              "the fault needs assay run with --inject and --heal, on a system that already runs");
+  if (fault->kind == FAULT_COMMAND && fault->action == 0 && !facts->has_commands) {
+    error_set(error, ERR_UNSUPPORTED, "the fault needs assay run with --inject and --heal");
     return true;
   }
   if (facts->external && fault->kind != FAULT_COMMAND) {
@@ -266,6 +265,8 @@ bool facts_pick(const struct facts *facts, struct random *random, size_t count, 
 bool fault_conflicts(const struct fault *fault, const struct aim *aim, const struct fault *other,
                      const struct aim *other_aim) {
   const unsigned both = fault->touches & other->touches;
+  if (fault->kind == FAULT_COMMAND && other->kind == FAULT_COMMAND)
+    return fault == other || fault->alone || other->alone;
   if (both & (TOUCHES_LINKS | TOUCHES_SHAPES | TOUCHES_MEMBERS | TOUCHES_PLACES))
     return true;
   for (size_t i = 0; both != 0 && i < CLUSTER_NODES_MAX; i++)

@@ -50,6 +50,16 @@ static void name_families(struct bytes *text) {
       bytes_append_format(text, ", %s", faults[i]->description.family);
 }
 
+static int refuse_action(const char *word, struct error *error) {
+  struct bytes names = {0};
+  for (size_t i = 1; i < command_faults.count; i++)
+    bytes_append_format(&names, "%s%s", i > 1 ? ", " : "", command_faults.faults[i].description.name);
+  error_set(error, ERR_BAD_INPUT, "unknown fault '%.60s'; the system's description has %s", word,
+            names.data ? (const char *)names.data : "no line 'action NAME COMMAND'");
+  bytes_free(&names);
+  return ERR_BAD_INPUT;
+}
+
 /* Returns true if the comma-separated list contains `word`. Spaces around words are ignored. */
 static bool list_has(const char *list, const char *word) {
   for (const char *at = list; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
@@ -94,6 +104,10 @@ int catalogue_select(const char *list, const struct fault **faults, size_t *coun
       continue;
     if (role)
       *role = '@';
+    if (text_begins(text_of(word), text_of(ACTION))) {
+      status = refuse_action(word, error);
+      break;
+    }
     struct bytes words = {0};
     name_families(&words);
     bytes_append_u8(&words, 0);

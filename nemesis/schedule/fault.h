@@ -213,12 +213,13 @@ struct fault {
   bool named_only;
   bool restarts_first; /* The crash point begins with a kill, to reach the steps of recovery. */
   const char *made_of; /* For a crash point, the ordinary faults that it amounts to */
+  size_t action;       /* For FAULT_COMMAND, the number of the system's action, from 1; 0 for --inject */
+  bool is_brief;       /* Its work may be over long before its heal, so an overlapping fault comes early. */
   size_t nodes_min;
   /* Number of copies in the planner's deck (struct deck), and so the fault's relative frequency; 0 means
    * one. */
   size_t cards;
   int64_t duration_min_ns; /* Minimum duration that the planner gives the fault. */
-  int64_t install_ns;      /* Added to the usual time limit of the injection. */
   struct drawn_number numbers[6];
   int (*aim)(const struct aiming *aiming);
   /* Timing of further actions while the fault is active; 0 if it has none. The first action (step 0) is due
@@ -321,7 +322,8 @@ struct fault_table {
 
 extern const struct fault_table partition_faults, process_faults, lifecycle_faults, link_faults, clock_faults,
     disk_faults, snapshot_faults, resource_faults, membership_faults, zookeeper_faults, store_faults,
-    command_faults, crash_point_faults;
+    crash_point_faults;
+extern struct fault_table command_faults;
 
 #define FAMILIES_MAX 24
 

@@ -14,7 +14,6 @@
 #include "base/base.h"
 
 #define CLUSTER_NODES_MAX 9
-#define FAULT_COMMAND_SECONDS 20 /* The time limit of --inject and of --heal. */
 
 /* Features that a cluster may support and that faults may need. Sending signals to processes is always
  * possible. */
@@ -55,6 +54,13 @@ struct fault_description {
   const char *summary;
 };
 const struct fault_description *fault_list(void); /* Returns all faults; the last entry has a NULL name. */
+
+/* A process tests one system, whose actions join the catalogue as the faults "action-NAME". An action that
+ * `is_alone` never overlaps with another command. */
+#define ACTION "action"
+#define ACTIONS_MAX 12
+void catalogue_clear_actions(void);
+void catalogue_add_action(const char *name, bool has_undo, bool is_alone);
 
 /* A named set of faults. */
 struct fault_mix {

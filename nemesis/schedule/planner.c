@@ -2,10 +2,13 @@
 #include "nemesis/schedule/planner.h"
 
 #include <assert.h>
+#include <math.h>
 #include <string.h>
 
 #define FIRST_WAIT_NS NS_PER_S
 #define OVERLAP_CHANCE 0.3
+#define INTERRUPTION_CHANCE                                                                                  \
+  0.7 /* Replaces it after an action, which most systems survive if it is left alone */
 
 static struct planner_family *family_named(struct planner *planner, const char *name) {
   for (size_t i = 0; i < planner->family_count; i++)
@@ -74,7 +77,7 @@ static struct planner_family *next_family(struct planner *planner) {
 }
 
 bool faults_may_overlap(const struct fault *one, const struct fault *other) {
-  return !one->alone && !other->alone && (one->touches & other->touches) == 0;
+  return one != other && !one->alone && !other->alone && (one->touches & other->touches) == 0;
 }
 
 /* Returns true if `fault` may overlap with the previous fault. That must not have `prefers_overlap`, and must
@@ -103,8 +106,10 @@ bool planner_next(struct planner *planner, struct nemesis_plan *plan) {
                                 .duration_ns = planner_around(random, planner->duration_ns)};
   if (plan->duration_ns < plan->fault->duration_min_ns)
     plan->duration_ns = plan->fault->duration_min_ns;
-  const bool overlap_drawn = random_chance(random, OVERLAP_CHANCE);
-  const double overlap_at = 0.2 + 0.6 * random_unit(random);
+  const struct fault *last = planner->last;
+  const bool overlap_drawn =
+      random_chance(random, last && last->action > 0 ? INTERRUPTION_CHANCE : OVERLAP_CHANCE);
+  const double overlap_at = pow(0.2 + 0.6 * random_unit(random), last && last->is_brief ? 4 : 1);
   plan->aim = random_split(random);
   if ((overlap_drawn || plan->fault->prefers_overlap) && may_overlap(planner, plan->fault)) {
     plan->overlaps = true;

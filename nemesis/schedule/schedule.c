@@ -228,16 +228,30 @@ static void time_crash_point(const struct nemesis_plan *plan, struct aim *aim) {
     aim_set(aim, "lag_ms", (double)duration_ms);
 }
 
-/* A crash point takes as long as its place does to come, so those of a script queue up in their order. */
+bool schedule_is_admin(const struct schedule *schedule, const struct fault *fault) {
+  (void)schedule;
+  return fault->kind == FAULT_COMMAND;
+}
+
+static bool share_queue(const struct schedule *schedule, const struct fault *fault,
+                        const struct fault *other) {
+  if (schedule_is_admin(schedule, fault))
+    return fault == other;
+  return fault_is_crash_point(fault) && fault_is_crash_point(other);
+}
+
+/* A crash point takes as long as its place does to come, and a command as long as it likes, so those of a
+ * script queue up in their order. */
 static bool is_queued(const struct schedule *schedule, size_t which) {
   const struct planned_fault *entries = schedule->script.entries;
-  if (which == WHICH_DRAWN || !fault_is_crash_point(entries[which].fault))
+  if (which == WHICH_DRAWN)
     return false;
   for (size_t i = 0; i < which; i++)
-    if (fault_is_crash_point(entries[i].fault) && !entries[i].done && entries[i].give_up_ns != 0)
+    if (!entries[i].done && entries[i].give_up_ns != 0 &&
+        share_queue(schedule, entries[which].fault, entries[i].fault))
       return true;
   for (size_t i = 0; i < schedule->present_count; i++)
-    if (fault_is_crash_point(schedule->present[i].plan.fault))
+    if (share_queue(schedule, entries[which].fault, schedule->present[i].plan.fault))
       return true;
   return false;
 }
@@ -247,7 +261,8 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
   const struct fault *fault = schedule_plan(schedule, which)->fault;
   if (is_queued(schedule, which)) {
     pending_entry(schedule, which)->give_up_ns = NEVER;
-    return error_set(error, ERR_UNAVAILABLE, "another crash point is active");
+    return error_set(error, ERR_UNAVAILABLE, "another %s is active",
+                     fault_is_crash_point(fault) ? "crash point" : "fault");
   }
   if (which != WHICH_DRAWN && pending_entry(schedule, which)->give_up_ns == NEVER)
     pending_entry(schedule, which)->give_up_ns = 0;
@@ -345,8 +360,9 @@ void schedule_began(struct schedule *schedule, size_t which, const struct aim *a
                                   .begins = true,
                                   .began_ns = now_ns,
                                   .sight = *sight,
-                                  .give_up_ns = now_ns + INSTALL_TIMEOUT_NS +
-                                                schedule_plan(schedule, which)->fault->install_ns};
+                                  .give_up_ns =
+                                      now_ns + INSTALL_TIMEOUT_NS +
+                                      (schedule_is_admin(schedule, aim->fault) ? schedule->command_ns : 0)};
   add_present(schedule, which, &present, now_ns);
   extend_overlapped(schedule, schedule->present_count - 1, present.give_up_ns);
 }

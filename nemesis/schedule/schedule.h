@@ -75,6 +75,7 @@ struct schedule {
   int64_t next_ns; /* When `next` is due; NEVER if it waits for the active faults to be healed. */
   struct nemesis_plan scripted_plan; /* The plan that schedule_plan() last built from a script entry. */
   uint64_t numbered;
+  int64_t command_ns; /* The time limit of the user's commands, which the owner sets */
   struct failover_search failover;
   struct follow_ups follow_ups;
   struct nemesis_plan deferred;          /* While `next` is a follow-up, the plan whose turn it has taken */
@@ -82,6 +83,10 @@ struct schedule {
   const struct fault *drawn[FAULTS_MAX]; /* The random faults that have been installed, each once */
   size_t drawn_count;
 };
+
+/* Returns true if the fault is an operator's work, which takes as long as the system and the user's commands
+ * do. */
+bool schedule_is_admin(const struct schedule *schedule, const struct fault *fault);
 
 enum schedule_turn { TURN_NONE, TURN_INSTALL, TURN_ACT, TURN_HEAL };
 

@@ -361,7 +361,9 @@ static int parse_entry(const json_t *object, const char *name, size_t number, si
   }
   entry->fault = fault_named(fault, entry->whom, planned_fault_direction(entry));
   if (!entry->fault)
-    return parse_error(&place, "unknown fault '%.40s'; see assay nemesis list", fault);
+    return parse_error(&place, "unknown fault '%.40s'; see %s", fault,
+                       text_begins(text_of(fault), text_of(ACTION)) ? "the lines 'action' of the description"
+                                                                    : "assay nemesis list");
   entry->kind = entry->fault->kind;
   if (entry->on.is_log && entry->whom == WHOM_DRAWN && !entry->has_links && !entry->role[0] &&
       strcmp(strrchr(entry->fault->description.name, '-') ?: "", "-one") == 0)

@@ -6,13 +6,15 @@
 #include "harness/common/document.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
+#include "nemesis/schedule/faults.h"
 
 struct finding_key finding_key_of(const json_t *violation) {
   struct finding_key key = {class_name(violation), .result = violation};
   const char *name;
   json_t *row;
   json_object_foreach(json_object_get(violation, "faults"), name, row) {
-    if (document_integer(row, "installed", 0) > 0)
+    /* An action may fail because it has broken the node. */
+    if (document_integer(row, "installed", 0) > 0 || text_begins(text_of(name), text_of(ACTION)))
       key.kinds |= kinds_of_fault(name);
   }
   json_t *suspect = crash_points_suspect(violation, key.class.text);

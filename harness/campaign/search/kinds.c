@@ -11,10 +11,19 @@ static const char *const names[] = {"stop",      "kill",      "power-loss", "pau
                                     "link",      "disk-slow", "disk-full",  "disk-rot", "disk",
                                     "clock",     "old-build", "membership", "snapshot", "resource",
                                     "zookeeper", "store",     "command"};
+static_assert(ARRAY_SIZE(names) + ACTIONS_MAX <= 32, "each kind has a bit");
+
+/* Each action of the system is a further kind. Returns NULL after the last one. */
+static const char *name_of(size_t bit) {
+  if (bit < ARRAY_SIZE(names))
+    return names[bit];
+  const size_t action = bit - ARRAY_SIZE(names) + 1;
+  return action < command_faults.count ? command_faults.faults[action].description.name : NULL;
+}
 
 unsigned kinds_named(const char *kind) {
-  for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-    if (strcmp(names[i], kind) == 0)
+  for (size_t i = 0; name_of(i); i++)
+    if (strcmp(name_of(i), kind) == 0)
       return 1u << i == POWER_LOSS ? POWER_LOSS | KILL : 1u << i;
   return 0;
 }
@@ -40,6 +49,8 @@ unsigned kinds_of_fault(const char *fault) {
   const struct fault *found = catalogue_find(fault);
   if (!found)
     return 0;
+  if (found->action > 0)
+    return kinds_named(fault);
   const char *const *own = special[found->kind];
   const unsigned kinds = kinds_named(own[0] ?: found->description.family) | kinds_named(own[1] ?: "");
   assert(kinds != 0);
@@ -49,10 +60,10 @@ unsigned kinds_of_fault(const char *fault) {
 
 json_t *kinds_json(unsigned kinds) {
   json_t *array = json_array();
-  for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+  for (size_t i = 0; name_of(i); i++) {
     const bool is_implied = 1u << i == KILL && (kinds & POWER_LOSS);
     if ((kinds & 1u << i) && !is_implied)
-      json_array_append_new(array, json_string(names[i]));
+      json_array_append_new(array, json_string(name_of(i)));
   }
   return array;
 }
@@ -60,7 +71,7 @@ json_t *kinds_json(unsigned kinds) {
 struct kinds_text kinds_text(unsigned kinds) {
   struct kinds_text joined = {"no fault"};
   json_t *array = kinds_json(kinds);
-  for (size_t i = 0, used = 0; i < json_array_size(array); i++)
+  for (size_t i = 0, used = 0; i < json_array_size(array) && used < sizeof joined.text; i++)
     used += (size_t)snprintf(joined.text + used, sizeof joined.text - used, "%s%s", i > 0 ? ", " : "",
                              json_string_value(json_array_get(array, i)));
   json_decref(array);

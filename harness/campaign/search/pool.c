@@ -122,6 +122,20 @@ static void note_system_lacks(struct fault_pool *pool, const struct settings *se
   }
 }
 
+static void add_named(struct fault_pool *pool, const struct settings *settings, const char *word,
+                      struct words *words) {
+  note_named(pool, settings, word, words->count);
+  words_add(words, "%s", word);
+}
+
+/* Adds the faults for which the description has commands, unless its key `faults` chooses among them. */
+static void add_described(struct fault_pool *pool, const struct settings *settings, struct words *words) {
+  const struct system_description *system = settings->cluster.system;
+  for (size_t i = 0; i < pool->count && !strstr(system->faults ?: "", ACTION); i++)
+    if (pool->faults[i].fault->action > 0)
+      add_named(pool, settings, pool->faults[i].fault->description.name, words);
+}
+
 void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
   const struct cluster_settings *cluster = &settings->cluster;
   struct words words = {0};
@@ -143,6 +157,8 @@ void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
     if (cluster->old_master || cluster->old.count > 0)
       words_add(&words, "old-build");
   }
+  if (!settings->nemesis_given && !settings->schedule)
+    add_described(pool, settings, &words);
   for (size_t i = 0; i < words.count; i++)
     if (words.count == 1 || !catalogue_is_swarm(words.items[i]))
       allow(pool, settings, words.items[i]);

@@ -35,6 +35,8 @@ static void list_text(void) {
     family = fault->family;
     printf("  %-26s %s\n", fault->name, fault->summary);
   }
+  printf("\n" ACTION "\n  %-26s %s\n", ACTION "-NAME",
+         "run an action of the system's description, and later its undo");
   printf("\nmixes\n");
   for (const struct fault_mix *mix = fault_mixes(); mix->name; mix++)
     printf("  %-26s %s (%s)\n", mix->name, mix->summary, mix->faults);
@@ -91,6 +93,8 @@ static json_t *split(const char *list) {
 
 static int check_fault(const char *name, struct error *error) {
   struct name_guess guess = {.given = name};
+  if (text_begins(text_of(name), text_of(ACTION "-"))) /* Only the cluster knows its system. */
+    return 0;
   for (const struct fault_description *fault = fault_list(); fault->name; fault++) {
     if (strcmp(fault->name, name) == 0)
       return 0;

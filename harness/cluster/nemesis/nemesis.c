@@ -20,6 +20,7 @@
 #include "harness/common/commands.h"
 
 struct nemesis_settings {
+  const char *inject, *heal;
   struct cluster_settings cluster;
   struct nemesis_options nemesis;
   int64_t seed, cluster_id;
@@ -144,6 +145,8 @@ static int host_run(void *context) {
                                         .directory = settings->directory,
                                         .certificates = settings->tls,
                                         .pcap = settings->pcap,
+                                        .inject = settings->inject,
+                                        .heal = settings->heal,
                                         .cluster_id = settings->cluster_id ? (uint64_t)settings->cluster_id
                                                                            : random_seed_from_system() >> 12,
                                         .nemesis = nemesis,
@@ -179,7 +182,8 @@ static int check(struct nemesis_settings *settings, struct error *error) {
     return error_set(error, ERR_BAD_INPUT,
                      "--wait needs a terminal or a pipe on standard input, from which it reads the 'start' "
                      "command");
-  int status = fault_list_check(settings->nemesis.families, error);
+  int status = cluster_settings_system(&settings->cluster, error)
+                   ?: fault_list_check(settings->nemesis.families, error);
   if (status == 0 && settings->required)
     status = fault_list_check(settings->required, error);
   for (size_t i = 0; i < settings->paces.count && status == 0; i++)
@@ -228,6 +232,7 @@ int nemesis_command(int argc, char **argv) {
   const struct flag flags[] = {
       CLUSTER_FLAGS(&s.cluster),
       PACE_FLAGS(&s.paces, &s.nemesis.interval_ns, &s.nemesis.duration_ns),
+      COMMAND_FLAGS(&s.inject, &s.heal),
       SEQUEL_FLAGS(&s.nemesis.follow_ups, &s.nemesis.until_failover_ns),
       PLACE_FLAGS(&s.nemesis.places, &s.nemesis.synced_start),
       {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",

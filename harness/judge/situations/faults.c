@@ -27,6 +27,13 @@ static void count_named_fault(void *context, const char *name) {
              (struct situation_row){(int64_t)requested_count_installed(timeline, name), 1, .part = name},
              "no %s %s: %s", name, missed && missed->idle ? "took effect" : "occurred",
              requested_skip_reason(timeline, name));
+  /* The actions have nothing in common, so one does not stand for another. */
+  const struct system_description *system = census->settings->cluster.system;
+  for (size_t i = 0; strcmp(name, ACTION) == 0 && i < system->action_count; i++) {
+    char action[sizeof ACTION "-" + ACTION_NAME_MAX];
+    snprintf(action, sizeof action, ACTION "-%s", system->actions[i].name);
+    count_named_fault(census, action);
+  }
 }
 
 static bool is_idle_entry(const struct timeline_fault *fault) {
@@ -54,7 +61,8 @@ void count_faults(struct census *census) {
   json_decref(missing);
   requested_visit(settings, count_named_fault, census);
   for (size_t i = 0; i < timeline->fault_count; i++)
-    if (is_idle_entry(&timeline->faults[i]))
+    if (is_idle_entry(&timeline->faults[i]) ||
+        (timeline->faults[i].skipped && timeline->faults[i].work_began_ns != 0))
       count_named_fault(census, timeline->faults[i].name);
   for (size_t i = 0; i < census->required.count; i++)
     if (text_begins(text_of(census->required.items[i]), text_of("fault:")))

@@ -37,17 +37,44 @@ static bool node_served_between(const struct history *history, int32_t number, i
   return false;
 }
 
+/* A shell reports the signal of its command as an exit status. */
+static long signal_of(const char *reason) {
+  return strtol(reason + strcspn(reason, "0123456789"), NULL, 10) -
+         (text_begins(text_of(reason), text_of("signal")) ? 0 : 128);
+}
+
+static bool is_fatal_signal(const char *reason) {
+  const long number = signal_of(reason);
+  return number == SIGABRT || number == SIGSEGV || number == SIGBUS || number == SIGILL || number == SIGFPE ||
+         number == SIGTRAP;
+}
+
+/* An action may shut a node down, but it is normal use, so it excuses no failure. */
+static bool can_explain(const struct timeline_fault *fault, const char *reason) {
+  return strcmp(fault->family, ACTION) != 0 || strcmp(reason, "exit status 0") == 0 ||
+         signal_of(reason) == SIGTERM || signal_of(reason) == SIGKILL;
+}
+
+/* Returns the name of an action that was active then, or a moment before, or NULL. */
+static const char *action_at(const struct timeline *timeline, int64_t time_ns) {
+  for (size_t i = timeline->fault_count; i-- > 0;)
+    if (strcmp(timeline->faults[i].family, ACTION) == 0 &&
+        timeline_fault_was_on(&timeline->faults[i], time_ns - CRASH_AFTER_HEAL_NS, time_ns))
+      return timeline->faults[i].name;
+  return NULL;
+}
+
 /* Returns the name of the fault to which a crash is attributed, or NULL. The rules are in
  * docs/reference/verdicts-and-results.md. */
 static const char *cause_of(const struct settings *settings, const struct timeline *timeline,
-                            const struct history *history, int32_t node, int64_t time_ns,
+                            const struct history *history, int32_t node, int64_t time_ns, const char *reason,
                             const struct last_crash *previous) {
   const char *last = NULL;
   bool was_affected = node == 0; /* Faults do not record which workers they affect. */
   int64_t healed_ns = 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    if (fault->skipped)
+    if ((fault->skipped && fault->work_began_ns == 0) || !can_explain(fault, reason))
       continue;
     /* A fault is recorded only after it is installed, so a node that it stops may exit before the recorded
      * time. Allow INSTALL_NS for that if the node is a target. */
@@ -100,7 +127,8 @@ static const char *cause_of_slow_abort(const struct settings *settings, const st
     const struct timeline_fault *fault = &timeline->faults[i];
     const bool is_target = timeline_fault_hits(timeline, fault, node);
     const int64_t over_ns = fault->healed_ns + grace_ns;
-    if (!timeline_fault_counts(fault) || started_ns > fault->installed_ns ||
+    if (!timeline_fault_counts(fault) || !can_explain(fault, document_string(crash, "reason", "")) ||
+        started_ns > fault->installed_ns ||
         !timeline_fault_was_on(fault, time_ns - system_scale_ns(system, ABORT_MAX_NS), time_ns) ||
         !(is_target || json_object_get(fault->event, "links")) ||
         node_served_between(history, node, over_ns, time_ns))
@@ -113,14 +141,6 @@ static const char *cause_of_slow_abort(const struct settings *settings, const st
       return fault->name;
   }
   return NULL;
-}
-
-/* A shell reports the signal of its command as an exit status. */
-static bool is_fatal_signal(const char *reason) {
-  const long number = strtol(reason + strcspn(reason, "0123456789"), NULL, 10) -
-                      (text_begins(text_of(reason), text_of("signal")) ? 0 : 128);
-  return number == SIGABRT || number == SIGSEGV || number == SIGBUS || number == SIGILL || number == SIGFPE ||
-         number == SIGTRAP;
 }
 
 /* Returns the name of the fault after which the crashed process started, if it panicked and no other fault
@@ -168,7 +188,7 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
     const char *node = document_string(notice, "node", "?"), *reason = document_string(notice, "reason", "?");
     const int32_t number = node_number_of(node);
     struct last_crash *previous = &last_crashes[number > 0 && number <= CLUSTER_NODES_MAX ? number : 0];
-    const char *cause = cause_of(settings, timeline, history, number, time_ns, previous);
+    const char *cause = cause_of(settings, timeline, history, number, time_ns, reason, previous);
     if (!cause)
       cause = cause_of_slow_abort(settings, timeline, history, number, notice);
     *previous = (struct last_crash){cause, time_ns};
@@ -186,10 +206,11 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
       continue; /* A crash loop must not crowd out another class. */
     document_set(reasons, as_utf8(kind), unprovoked || document_integer(reasons, as_utf8(kind), 0) > 0);
     const int64_t at_ns = timeline->load_began_ns != 0 ? time_ns - timeline->load_began_ns : 0;
-    json_array_append_new(listed, json_pack("{s:s, s:I, s:s, s:s?, s:b, s:s*}", "node", node, "at_ms",
+    json_array_append_new(listed, json_pack("{s:s, s:I, s:s, s:s?, s:b, s:s*, s:s*}", "node", node, "at_ms",
                                             (json_int_t)(at_ns / NS_PER_MS), "reason", reason, "fault",
                                             restart ?: cause, "at_start", retried_start, "panic",
-                                            restart ? panic : NULL));
+                                            restart ? panic : NULL, "action",
+                                            cause ? NULL : action_at(timeline, time_ns)));
   }
   json_decref(reasons);
   return json_pack("{s:I, s:I, s:o}", "count", count, "without_fault", without_fault, "nodes", listed);

@@ -153,6 +153,7 @@ bool judge_crashes(const struct run_evidence *evidence, struct judgement *judgem
     struct entry *entry = judgement_add(judgement, is_tolerated ? IS_CAVEAT : IS_VIOLATED, class.text);
     entry_append(entry, "%s%s exited (%s) ", is_tolerated ? "" : "Crash: ", node, reason);
     entry_append(entry, at > 0 ? "at %.3f s" : "before the load began", at);
+    fault = fault ?: document_string(crash, "action", NULL);
     entry_append(entry, ", %s%s", fault ? "during or after " : "while no fault was active", fault ?: "");
     entry_append(entry, is_tolerated ? "; use --crashes fail to forbid that." : ".");
     entry_say(entry, "See %s/nodes/%s/log.", document_string(evidence->result, "run", "."), node);

@@ -24,7 +24,7 @@ static json_t *faults_json(const struct timeline *timeline) {
     }
     const char *member = fault->skipped ? "skipped" : "installed";
     document_set(entry, member, document_integer(entry, member, 0) + 1);
-    if (fault->healed_ns != 0)
+    if (fault->healed_ns != 0 && !fault->skipped)
       document_set(entry, "healed", document_integer(entry, "healed", 0) + 1);
     if (fault->idle)
       document_set(entry, "no_effect", document_integer(entry, "no_effect", 0) + 1);

@@ -383,7 +383,8 @@ static int start(struct up_settings *settings, struct error *error) {
 static int up(void *context, struct error *error) {
   struct up_settings *settings = context;
   struct cluster_state state;
-  int status = fault_list_check(settings->faults, error);
+  int status =
+      cluster_settings_system(&settings->cluster, error) ?: fault_list_check(settings->faults, error);
   if (status == 0)
     status = add_mount_roots(settings, error);
   if (status == 0 && settings->keep && settings->fresh)

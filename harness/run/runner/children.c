@@ -53,6 +53,7 @@ static void handle_fault(struct runner *runner, const json_t *event) {
     runner_send_clients(runner, "fault\n");
     listening_forget(&runner->listening);
   }
+  runner_extend_heal(runner);
   runner->had_network_fault |= json_object_get(event, "grudge") || json_object_get(event, "links");
   runner->had_fault |= strcmp(phase, "installed") == 0;
   if (strcmp(phase, "installed") == 0 && runner->fault_count < FAULTS_SHOWN_MAX)

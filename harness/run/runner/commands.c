@@ -23,6 +23,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   cluster->old_master = cluster->old_master ? cluster->old_master_path : NULL;
   const struct flag flags[] = {
       CLUSTER_FLAGS(cluster), PLACE_FLAGS(&resolved.places, &resolved.synced_start),
+      COMMAND_FLAGS(&resolved.inject, &resolved.heal),
       SEQUEL_FLAGS(&resolved.follow_ups, &resolved.until_failover_ns),
       PACE_FLAGS(&resolved.paces, &resolved.fault_interval_ns, &resolved.fault_duration_ns)};
   program_add_own(words, "assay", "nemesis");

@@ -91,6 +91,8 @@ void runner_advance(struct runner *runner);
 
 /* Restarts the deadline of the healing phase, because a drifted clock is still returning to the true time. */
 void runner_await_clocks(struct runner *runner);
+/* Restarts the deadline of the last heals, if they are under way. */
+void runner_extend_heal(struct runner *runner);
 
 /* Sends a line to every client process; see client_run(). */
 void runner_send_clients(struct runner *runner, const char *line);

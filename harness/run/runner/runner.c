@@ -23,7 +23,7 @@
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
 #define HOSTS_READY_TIMEOUT_NS (180 * NS_PER_S) /* allows for an ssh login on each host */
-#define HEAL_TIMEOUT_NS (60 * NS_PER_S)
+#define HEAL_MARGIN_NS (15 * NS_PER_S)          /* beyond the nemesis's own limit */
 #define DRAIN_TIMEOUT_NS (30 * NS_PER_S)
 #define COMPARE_TIMEOUT_NS (3 * OWNER_COMPARE_NS) /* allows for a last round of slow queries */
 #define END_TIMEOUT_NS (30 * NS_PER_S)
@@ -111,6 +111,15 @@ static int64_t ready_timeout_ns(const struct runner *runner) {
   if (!settings->cluster.system->traits.reports_status)
     return supervisor_setup_limit_ns(settings->cluster.system) + 2 * settings->live_within_ns;
   return settings->cluster.provider == PROVIDER_SSH ? HOSTS_READY_TIMEOUT_NS : READY_TIMEOUT_NS;
+}
+
+static int64_t heal_time_ns(const struct runner *runner) {
+  return nemesis_stop_limit_ns(runner->plan->settings->cluster.system) + scaled_ns(runner, HEAL_MARGIN_NS);
+}
+
+void runner_extend_heal(struct runner *runner) {
+  if (runner->phase == HEALING)
+    set_deadline(runner, heal_time_ns(runner));
 }
 
 void runner_extend_start(struct runner *runner, int64_t extra_ns) {
@@ -332,7 +341,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     if (runner->awaits_write && requested_random_faults(runner->plan->settings))
       runner_note(runner, json_pack("{s:s, s:I}", "event", "awaited-write", "time_ns", (json_int_t)now_ns));
     child_write(&runner->nemesis, "stop\n");
-    set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
+    set_deadline(runner, heal_time_ns(runner));
     break;
   case RECOVERING:
     if (runner->had_network_fault && !runner->plan->settings->cluster.system->traits.recovers_promptly)
@@ -392,7 +401,7 @@ void runner_await_clocks(struct runner *runner) {
   if (!runner->awaited_clocks)
     live_print(&runner->live, "waiting for drifted clocks to return to the true time");
   runner->awaited_clocks = true;
-  set_deadline(runner, scaled_ns(runner, HEAL_TIMEOUT_NS));
+  set_deadline(runner, heal_time_ns(runner));
 }
 
 static struct stacks begin_stacks(const struct runner *runner, const char *why) {
@@ -474,7 +483,7 @@ static void on_deadline(uv_timer_t *timer) {
     break;
   case HEALING:
     runner_fail(runner, "the nemesis did not heal its faults within %d s: see %s/logs/nemesis.log",
-                (int)(scaled_ns(runner, HEAL_TIMEOUT_NS) / NS_PER_S), runner->plan->run);
+                (int)(heal_time_ns(runner) / NS_PER_S), runner->plan->run);
     break;
   case RECOVERING:
   case RECHECKING:

@@ -90,6 +90,10 @@ static void take_fault(struct timeline *timeline, json_t *event, int64_t time_ns
   fault.lacking = document_boolean(event, "lacking", false);
   fault.schedule_entry = document_integer(event, "told", 0);
   fault.optional = document_boolean(event, "optional", false);
+  if (document_boolean(event, "admin", false))
+    fault.work_began_ns = document_integer(event, "began_ns", 0);
+  if (fault.skipped && fault.work_began_ns != 0)
+    fault.healed_ns = time_ns;
   fault.event = json_incref(event);
   timeline->faults = xrealloc(timeline->faults, (timeline->fault_count + 1) * sizeof fault);
   timeline->faults[timeline->fault_count++] = fault;
@@ -328,7 +332,8 @@ static void derive(struct timeline *timeline) {
 }
 
 bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, int64_t to_ns) {
-  return !fault->skipped && fault->installed_ns <= to_ns &&
+  return (!fault->skipped || fault->work_began_ns != 0) &&
+         (fault->work_began_ns ?: fault->installed_ns) <= to_ns &&
          (fault->healed_ns == 0 || fault->healed_ns >= from_ns);
 }
 

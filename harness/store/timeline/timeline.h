@@ -17,7 +17,10 @@ struct timeline_fault {
   bool lacking;                    /* True if the fault was skipped because the cluster does not support it */
   bool partial;                    /* True if it was installed but a later step failed; see `reason` */
   bool idle;                       /* True if it was installed but had no effect; see `reason` */
-  bool doubtful;         /* True if the history neither confirms nor refutes its effect (verdict/effects.h) */
+  bool doubtful; /* True if the history neither confirms nor refutes its effect (verdict/effects.h) */
+  /* When the user's commands began, which may have had an effect even if the fault was skipped; otherwise 0
+   */
+  int64_t work_began_ns;
   int64_t heal_began_ns; /* 0 if it is not recorded */
   json_t *evidence;      /* The measurements at the heal, or NULL */
   int64_t ended_ns;      /* Like `healed_ns`, but before a drifted clock returned to the true time */

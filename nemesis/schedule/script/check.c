@@ -162,7 +162,7 @@ int script_check_effect(const struct planned_fault *entry, size_t nodes, struct 
       entry->kind == FAULT_PAUSE || entry->kind == FAULT_PROCESSOR || fault_is_crash_point(entry->fault) ||
       fault_kind_modelled(entry->kind) == FAULT_DISK_FULL ||
       !(entry->fault->touches & (TOUCHES_PROCESSES | TOUCHES_MEMBERS | TOUCHES_ZOOKEEPER));
-  if (entry->for_ns == 0 && only_while_active)
+  if (entry->for_ns == 0 && only_while_active && entry->kind != FAULT_COMMAND)
     return error_set(
         error, ERR_BAD_INPUT,
         "it would have no effect, because for_ms is 0: omit it for a fault that lasts until the end");
