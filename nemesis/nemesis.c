@@ -16,17 +16,6 @@
 #include "nemesis/provider/local.h"
 #include "nemesis/provider/local_disks.h"
 
-/* Returns true if an active fault keeps this node down or allows it to exit. */
-static bool is_held_down(const struct nemesis *nemesis, size_t node) {
-  for (size_t i = 0; i < nemesis->schedule.present_count; i++) {
-    const struct present *present = &nemesis->schedule.present[i];
-    const struct fault *fault = present->plan.fault;
-    if (present->aim.targets[node] && ((fault->touches & TOUCHES_PROCESSES) || fault->may_exit))
-      return true;
-  }
-  return false;
-}
-
 /* Maximum time after a heal that the next random fault waits for a client operation to succeed. It is scaled
  * by system_scale_ns(). */
 #define SERVED_WITHIN_NS (30 * NS_PER_S)
@@ -65,7 +54,8 @@ static void start_exit_grace(struct nemesis *nemesis, const struct present *heal
 static void on_death(void *context, size_t node) {
   struct nemesis *nemesis = context;
   const int wait_status = cluster_node_exit_status(nemesis->cluster, node);
-  const bool expected = is_expected_exit(nemesis, node, wait_status);
+  const bool expected = membership_note_exit(nemesis->cluster->membership, node) ||
+                        is_expected_exit(nemesis, node, wait_status);
   const bool late = ended_by_itself(wait_status) && !expected &&
                     time_monotonic_ns() < nemesis->exit_expected_until_ns[node];
   char reason[64];
@@ -149,7 +139,8 @@ int nemesis_restart_dead(struct nemesis *nemesis, struct error *error) {
   int first = 0;
   for (size_t i = 0; i < cluster_size(nemesis->cluster); i++) {
     const enum node_state state = cluster_node_state(nemesis->cluster, i);
-    if (state == NODE_RUNNING || is_held_down(nemesis, i) || nemesis->cluster->nodes[i].off)
+    if (state == NODE_RUNNING || nemesis_holds(nemesis, i, TOUCHES_PROCESSES) ||
+        nemesis->cluster->nodes[i].off)
       continue;
     struct error *report = first == 0 ? error : NULL;
     const int status = state == NODE_PAUSED ? cluster_resume(nemesis->cluster, i, report)
@@ -398,6 +389,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   made->primary = made->old_primary = -1;
   made->schedule.script.blind_to = nemesis_unobservable_counters(cluster);
   made->schedule.command_ns = cluster->system->action_ns;
+  made->schedule.has_member_commands = cluster->system->add_member != NULL;
   made->synced_start = options->synced_start;
   made->event = event;
   made->event_context = context;
@@ -432,6 +424,8 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   }
   uv_timer_init(loop, &made->timer);
   cluster_watch(cluster, on_death, made);
+  cluster->is_held = nemesis_is_held;
+  cluster->is_back = nemesis_is_back;
   *nemesis = made;
   if (options->report_unavailable)
     nemesis_emit_unavailable(made, options);
@@ -492,6 +486,7 @@ void nemesis_note_node(struct nemesis *nemesis, size_t node, const struct node_f
     if (nemesis->started)
       nemesis->seen.counts[COUNTER_SNAPSHOT] += facts->snapshots_begun - before;
     *known = *facts;
+    nemesis->answered_ns[node] = time_monotonic_ns();
     nemesis->has_shards |= facts->has_shards;
     raise_to(&nemesis->seen.counts[COUNTER_LOG_INDEX], facts->last_index);
     raise_to(&nemesis->seen.counts[COUNTER_TERM], facts->term);

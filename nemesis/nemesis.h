@@ -205,6 +205,10 @@ void cluster_add_argument(struct cluster *cluster, const char *argument);
  * Without an interface, the cluster lacks CAN_MEMBERS. */
 void cluster_set_members_interface(struct cluster *cluster, const struct members_interface *interface);
 
+/* Returns why no cluster of this system can have one of CAPABILITIES_OF_MEMBERS, or NULL. */
+const char *system_lacks_members(const struct system_description *system, size_t nodes,
+                                 enum capability capability);
+
 /* Returns the total number of nodes: the initial nodes, followed by the spare nodes (CAN_SPARE), which are
  * not started until a fault adds them to the membership. */
 size_t cluster_size(const struct cluster *cluster);

@@ -62,9 +62,10 @@ static int restore(struct nemesis *nemesis, struct error *error) {
 }
 
 int64_t nemesis_stop_limit_ns(const struct system_description *system) {
-  const int64_t usual_ns = system_scale_ns(system, STOP_TIMEOUT_NS), commands_ns = system->action_ns / 4 * 9;
-  return usual_ns > commands_ns ? usual_ns
-                                : commands_ns; /* An action that times out, its undo, and a margin */
+  /* An action may time out and need its undo. A change of members needs up to two more commands. */
+  const int64_t usual_ns = system_scale_ns(system, STOP_TIMEOUT_NS),
+                commands_ns = system->action_ns / 4 * (system->add_member ? 17 : 9);
+  return usual_ns > commands_ns ? usual_ns : commands_ns;
 }
 
 /* Heals the active faults in reverse order, because a later fault may depend on an earlier one. A fault whose
@@ -92,24 +93,39 @@ static void heal_all(struct nemesis *nemesis) {
 static int restore_members(struct nemesis *nemesis, struct error *error) {
   struct membership *membership = nemesis->cluster->membership;
   if (nemesis->schedule.present_count > 0) {
+    if (nemesis->schedule.has_member_commands && membership && membership_await(membership, error) != 0)
+      return GOES_ON;
     error_set(error, ERR_UNAVAILABLE, "%s is not healed yet",
               nemesis->schedule.present[0].plan.fault->description.name);
     return GOES_ON;
   }
   /* A transfer of leadership also uses the membership, but leaves nothing to restore. */
-  if (!membership || !membership_was_used(membership) || !nemesis->cluster->system->traits.changes_members)
+  if (!membership || !membership_was_used(membership) || !system_changes_members(nemesis->cluster->system))
     return 0;
   membership_restore_initial(membership);
+  membership_resolve_doubts(membership);
   return membership_await(membership, error);
 }
 
 /* Handles a failure to restore the membership. Without a leader this is only a warning, because no change is
- * possible and the liveness check reports the problem. */
+ * possible and the liveness check reports the problem. For the user's commands, only the clients can tell. */
 static int give_up_members(struct nemesis *nemesis, const struct error *why, struct error *error) {
+  if (nemesis->schedule.has_member_commands) {
+    nemesis_emit_unrestored(nemesis, why);
+    return 0;
+  }
   if (nemesis->primary >= 0)
     return error_set(error, ERR_TIMEOUT, "cannot restore the initial membership: %s", why->message);
   log_warn("there is no leader, so the membership is not restored: %s", why->message);
   return 0;
+}
+
+/* Returns true if all that is left is to undo a change of members that has been reported. */
+static bool holds_only_members(const struct schedule *schedule) {
+  const struct present *last = schedule->present;
+  return schedule->present_count == 0 ||
+         (schedule->present_count == 1 && (last->plan.fault->touches & TOUCHES_MEMBERS) && last->ends &&
+          last->failed.code == 0);
 }
 
 static void on_stop(uv_timer_t *timer) {
@@ -118,7 +134,10 @@ static void on_stop(uv_timer_t *timer) {
   heal_all(nemesis);
   nemesis_restart_dead(nemesis, NULL);
   const int goes_on = restore_members(nemesis, &members);
-  if (goes_on &&
+  /* The nodes of a cluster that is about to end need not join it again. */
+  const bool abandons = nemesis->abandons_clocks && nemesis->schedule.has_member_commands &&
+                        holds_only_members(&nemesis->schedule);
+  if (goes_on && !abandons &&
       time_monotonic_ns() < nemesis->progress_ns + nemesis_stop_limit_ns(nemesis->cluster->system)) {
     uv_timer_start(&nemesis->timer, on_stop, STOP_POLL_MS, 0);
     return;

@@ -133,6 +133,11 @@ void nemesis_emit_awaiting_clocks(struct nemesis *nemesis) {
   emit(nemesis, json_pack("{s:s}", "event", "awaiting-clocks"), now_ns);
 }
 
+void nemesis_emit_unrestored(struct nemesis *nemesis, const struct error *why) {
+  emit(nemesis, json_pack("{s:s, s:o}", "event", "unrestored", "reason", nemesis_error_json(why)),
+       time_monotonic_ns());
+}
+
 void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, const char *reason) {
   const int64_t now_ns = time_monotonic_ns();
   const char *name = cluster_node_name(nemesis->cluster, node);

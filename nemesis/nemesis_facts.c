@@ -7,6 +7,10 @@
 #include "nemesis/inject/member_changes.h"
 #include "nemesis/nemesis_internal.h"
 
+/* An earlier answer may come from the node's previous process, or from one that is about to refuse its data.
+ */
+#define EARLIEST_RETURN_NS (400 * NS_PER_MS)
+
 static struct roles roles_of(const struct system_description *system, size_t nodes) {
   struct roles roles = {0};
   for (; roles.count < system->role_count && system->roles[roles.count].name; roles.count++) {
@@ -53,6 +57,33 @@ struct facts nemesis_facts(const struct nemesis *nemesis) {
   facts.primary = facts.has_shards ? facts_next_leader(&facts, nemesis->last_shard_primary + 1, facts.free)
                                    : nemesis->primary;
   return facts;
+}
+
+bool nemesis_holds(const struct nemesis *nemesis, size_t node, unsigned touches) {
+  const struct schedule *schedule = &nemesis->schedule;
+  for (size_t i = 0; i < schedule->present_count; i++) {
+    const struct fault *fault = schedule->present[i].plan.fault;
+    if (schedule->present[i].aim.targets[node] && !schedule_is_admin(schedule, fault) &&
+        ((fault->touches & touches) || fault->may_exit))
+      return true;
+  }
+  return false;
+}
+
+bool nemesis_is_held(void *context, size_t node) {
+  return nemesis_holds(context, node, TOUCHES_PROCESSES | TOUCHES_DISKS | TOUCHES_STORED | TOUCHES_LIMITS);
+}
+
+bool nemesis_is_back(void *context, size_t node) {
+  struct nemesis *nemesis = context;
+  const struct cluster *cluster = nemesis->cluster;
+  const struct system_description *system = cluster->system;
+  const int64_t since_ns = cluster->nodes[node].started_ns + EARLIEST_RETURN_NS;
+  if (cluster_node_state(cluster, node) != NODE_RUNNING || time_monotonic_ns() < since_ns)
+    return false;
+  if (system->reports_primary && system->roles[system_role_of(system, cluster->initial_members, node)].serves)
+    return nemesis->nodes[node].known && nemesis->answered_ns[node] > since_ns;
+  return servers_is_up(&nemesis->servers, cluster, node);
 }
 
 int nemesis_read_schedule(const char *path, size_t nodes, struct script *script, struct error *error) {

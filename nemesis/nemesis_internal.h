@@ -28,6 +28,7 @@ struct nemesis {
   /* Time of the last observed election; 0 if there was none since fault injection began. */
   int64_t elected_ns;
   struct node_facts nodes[CLUSTER_NODES_MAX];
+  int64_t answered_ns[CLUSTER_NODES_MAX]; /* When each node last reported its role */
   struct servers servers;
   struct observed_counts seen;
   /* Number of the last fault that was skipped after its injection had begun. `failed` has the reason. */
@@ -57,6 +58,14 @@ int nemesis_restart_dead(struct nemesis *nemesis, struct error *error);
 /* ---- nemesis_facts.c ---- */
 
 struct facts nemesis_facts(const struct nemesis *nemesis);
+
+/* Returns true if an active fault, other than an operator's work, allows the node to exit or affects one of
+ * these resources of it. */
+bool nemesis_holds(const struct nemesis *nemesis, size_t node, unsigned touches);
+
+/* These implement the functions of struct cluster. */
+bool nemesis_is_held(void *context, size_t node);
+bool nemesis_is_back(void *context, size_t node);
 
 /* Returns the counters that no trigger can wait for in this system, as a bit set. */
 unsigned nemesis_unobservable_counters(const struct cluster *cluster);
@@ -100,6 +109,9 @@ void nemesis_emit_places(struct nemesis *nemesis);
 
 /* Emits {"event": "awaiting-clocks"}, at most once a second. */
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis);
+
+/* Emits {"event": "unrestored"}. */
+void nemesis_emit_unrestored(struct nemesis *nemesis, const struct error *why);
 
 /* Writes a node's state change to the history and emits it as an event. */
 void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, const char *reason);

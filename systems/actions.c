@@ -1,4 +1,3 @@
-/* actions.c: parses the lines `action NAME COMMAND` and `undo NAME COMMAND`. */
 #include "systems/actions.h"
 
 #include <ctype.h>
@@ -41,5 +40,22 @@ int actions_take(const struct description_source *source, int line, struct syste
   action = &system->actions[system->action_count++];
   memcpy(action->name, value, (size_t)size);
   action->command = xstrdup(command);
+  return 0;
+}
+
+int actions_check_members(const struct description_source *source, int line,
+                          const struct system_description *system) {
+  if (line == 0)
+    return 0;
+  if (system->external)
+    return SOURCE_REFUSE(source, line,
+                         "Assay cannot change the members of an external system: use an action with an undo");
+  if (!system->add_member || !system->remove_member)
+    return SOURCE_REFUSE(source, line, "add-member and remove-member belong together: give both");
+  if (!system->roles[0].join)
+    return SOURCE_REFUSE(
+        source, line,
+        "add-member needs join%s%s: the command that runs an empty node, which must not form a cluster of its own",
+        system->roles[0].name ? " in the role " : "", system->roles[0].name ?: "");
   return 0;
 }

@@ -41,7 +41,8 @@ static char *role_variable(const char *stem, const struct system_role *role) {
 static void add_list(struct words *words, const char *name, const char *const *items, size_t count) {
   struct bytes list = {0};
   for (size_t i = 0; i < count; i++)
-    bytes_append_format(&list, "%s%s", i > 0 ? " " : "", items[i]);
+    if (items[i])
+      bytes_append_format(&list, "%s%s", i > 0 ? " " : "", items[i]);
   words_add(words, "%s=%.*s", name, (int)list.size, list.size > 0 ? (const char *)list.data : "");
   bytes_free(&list);
 }
@@ -80,8 +81,9 @@ static void add_identity(struct words *variables, const struct system_start *sta
   if (!start->system->roles[role].name)
     return;
   words_add(variables, "ROLE=%s", start->system->roles[role].name);
+  const struct node_range range = system_role_nodes(start->system, start->initial_members, role);
   words_add(variables, "ROLE_ID=%zu",
-            index - system_role_nodes(start->system, start->initial_members, role).first + 1);
+            (index < start->initial_members ? index - range.first : range.count) + 1);
 }
 
 /* Returns the value of the variable `name`, which may have the prefix ASSAY_, or NULL if there is no such
@@ -134,12 +136,16 @@ struct words system_unknown_peer_variables(const struct system_role *role) {
   return unknown;
 }
 
-/* Adds a variable such as "PEERS=n1:7300 n2:7300" for the nodes of `range` other than `except`. */
+static unsigned bits_of(struct node_range range) {
+  return ((1u << range.count) - 1) << range.first;
+}
+
+/* Adds a variable such as "PEERS=n1:7300 n2:7300" for a bit set of nodes. */
 static void add_peers(struct words *variables, const char *name, const struct system_start *start,
-                      const struct system_role *role, struct node_range range, size_t except) {
+                      const struct system_role *role, unsigned nodes) {
   struct bytes peers = {0};
-  for (size_t node = range.first; node < range.first + range.count; node++) {
-    if (node == except)
+  for (size_t node = 0; nodes >> node != 0; node++) {
+    if (!(nodes >> node & 1))
       continue;
     if (peers.size > 0)
       bytes_append_format(&peers, "%s", role->between);
@@ -156,7 +162,7 @@ static void add_roles(struct words *variables, const struct system_start *start)
     words_add(&addresses, "%s:%d", start->nodes[i].host, start->nodes[i].port);
   add_role_addresses(variables, "NODES", system, (const char *const *)addresses.items,
                      start->initial_members);
-  if (start->command) {
+  if (start->command || start->joins) {
     const struct system_node *primary = &start->nodes[start->primary];
     words_add(variables, "PRIMARY=%s:%d", primary->host, primary->port);
     add_list(variables, "NODES", (const char *const *)addresses.items,
@@ -165,8 +171,8 @@ static void add_roles(struct words *variables, const struct system_start *start)
   words_free(&addresses);
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
     char *name = role_variable("PEERS", &system->roles[i]);
-    add_peers(variables, name, start, &system->roles[i], system_role_nodes(system, start->initial_members, i),
-              SIZE_MAX);
+    add_peers(variables, name, start, &system->roles[i],
+              bits_of(system_role_nodes(system, start->initial_members, i)));
     free(name);
   }
 }
@@ -199,7 +205,7 @@ struct words system_node_command(const struct system_start *start) {
   if (start->command)
     command = start->command;
   else if (start->joins)
-    command = role->join;
+    command = role->join ?: role->start;
   else if (role->bootstrap && start->first_start && start->self == peers.first)
     command = role->bootstrap;
 
@@ -208,9 +214,12 @@ struct words system_node_command(const struct system_start *start) {
   words_add(&variables, "RUN=%s", start->run);
   if (start->shared)
     words_add(&variables, "SHARED=%s", start->shared);
-  add_peers(&variables, "PEERS", start, role, peers, SIZE_MAX);
-  add_peers(&variables, "OTHERS", start, role, peers, start->self);
-  add_peers(&variables, "SELF", start, role, (struct node_range){start->self, 1}, SIZE_MAX);
+  const unsigned self = 1u << start->self, spare = role_index == 0 ? 1u << start->initial_members : 0;
+  add_peers(&variables, "PEERS", start, role, bits_of(peers));
+  add_peers(&variables, "OTHERS", start, role, bits_of(peers) & ~self);
+  add_peers(&variables, "SELF", start, role, self);
+  if (start->command || start->joins)
+    add_peers(&variables, "MEMBERS", start, role, (start->members & (bits_of(peers) | spare)) | self);
   add_roles(&variables, start);
 
   words_add(&words, "/usr/bin/env");

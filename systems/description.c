@@ -15,7 +15,7 @@
 #include "systems/actions.h"
 #include "systems/storage_clients.h"
 
-#define KEYS_MAX 40
+#define KEYS_MAX 48
 #define ROLE_NAME_MAX 24
 #define ROLE_KEYS 6
 #define BUILTIN_CLIENTS 64
@@ -56,6 +56,8 @@ static void name_keys(struct reading *reading, struct system_description *system
        .is_recent = true},
       {{"action", FLAG_STRING}, .syntax = VALUE_COMMAND, .is_recent = true},
       {{"undo", FLAG_STRING}, .syntax = VALUE_COMMAND, .is_recent = true},
+      {{"add-member", FLAG_STRING, &system->add_member}, .syntax = VALUE_COMMAND, .is_recent = true},
+      {{"remove-member", FLAG_STRING, &system->remove_member}, .syntax = VALUE_COMMAND, .is_recent = true},
       {{"action-time", FLAG_DURATION, &system->action_ns, NULL, NULL, 1e8, 3600e9},
        .syntax = VALUE_NUMBER,
        .is_recent = true},
@@ -585,7 +587,10 @@ static int check(const struct reading *reading, struct system_description *syste
   if (status == 0 && system->log_errors)
     status = check_log_errors(reading, system->log_errors);
   if (status == 0)
-    status = complete_roles(reading, system);
+    status = complete_roles(reading, system)
+                 ?: actions_check_members(&reading->source,
+                                          line_of(reading, "add-member") ?: line_of(reading, "remove-member"),
+                                          system);
   split_words(reading->needs, &system->needs);
   system->has_mounts = model_traits(text_of(system->model))->kind == OBJECT_DIRECTORY;
   system->file_system = system->ours || strcmp(system->model, "fs") == 0;
@@ -631,11 +636,11 @@ static int read_file(const char *path, struct system_description *system, struct
 void system_free(struct system_description *system) {
   if (!system || system == system_own())
     return;
-  char *const texts[] = {system->name,       system->directory, system->start,       system->join,
-                         system->peer,       system->between,   system->setup,       system->client,
-                         system->model,      system->snapshots, system->faults,      system->corrupt,
-                         system->log_errors, system->bootstrap, system->consistency, system->probe,
-                         system->version};
+  char *const texts[] = {system->name,       system->directory,  system->start,        system->join,
+                         system->peer,       system->between,    system->setup,        system->client,
+                         system->model,      system->snapshots,  system->faults,       system->corrupt,
+                         system->log_errors, system->bootstrap,  system->consistency,  system->probe,
+                         system->version,    system->add_member, system->remove_member};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (struct system_role *role = system->roles; role < system->roles + system->role_count; role++) {

@@ -65,7 +65,8 @@ struct system_description {
   char *version; /* command that prints the system's version, or NULL */
   struct system_action actions[SYSTEM_ACTIONS_MAX];
   size_t action_count;
-  int64_t action_ns; /* the time limit of an action, an undo or a change of members */
+  char *add_member, *remove_member; /* both or neither is NULL */
+  int64_t action_ns;                /* the time limit of an action, an undo or a change of members */
   char *client;
   char *probe; /* for the built-in clients s3 and posix, the command that tries their features; otherwise NULL
                 */
@@ -136,6 +137,10 @@ const struct system_description *system_own(void);
 /* Returns the folder of the systems that ship with Assay. The caller frees it. */
 char *system_shipped_directory(void);
 
+static inline bool system_changes_members(const struct system_description *system) {
+  return system->traits.changes_members || system->add_member;
+}
+
 /* Returns a timeout of the harness multiplied by `time-scale`. A scale below 1 does not shorten it. */
 int64_t system_scale_ns(const struct system_description *system, int64_t timeout_ns);
 #define TIME_SCALE_MAX 100
@@ -189,9 +194,10 @@ struct system_start {
   size_t self;            /* index of the node to start */
   bool joins;             /* the node joins a running cluster, using `join` */
   bool first_start;       /* the node has never run: `bootstrap` applies */
-  /* If `command` is set, it runs instead of the node, and also gets PRIMARY and NODES. */
+  /* If `command` is set, it runs instead of the node. It and `join` also get PRIMARY, MEMBERS and NODES. */
   const char *command;
   size_t primary;
+  unsigned members;                /* bit i is set if nodes[i] is a member */
   const char *run;                 /* the value of RUN */
   const char *shared;              /* the value of SHARED, or NULL */
   const char *const *variables[2]; /* Extra lists of "NAME=value"; later entries win. Each may be NULL. */
@@ -224,7 +230,8 @@ void system_add_cluster_variables(struct words *words, const struct system_descr
                                   const char *run, const char *const *addresses, size_t nodes);
 
 /* Returns the command line that runs a client command for node `node` in the system's folder. Its environment
- * has that node's NAME, HOST and PORT, all addresses in NODES, and this program's path in ASSAY. */
+ * has that node's NAME, HOST and PORT, all addresses that are not NULL in NODES, and this program's path in
+ * ASSAY. */
 struct words system_client_command(const struct system_description *system, const char *command,
                                    const char *const *addresses, size_t address_count, size_t node);
 

@@ -218,7 +218,7 @@ static uint64_t find_node(struct adapter *adapter, struct text json) {
     const struct text given = text_make(json.data + 1, json.size - 2);
     char name[24];
     snprintf(name, sizeof name, "n%zu", i + 1);
-    if (text_equal(given, text_of(name)) || text_equal(given, text_of(adapter->options.addresses[i])))
+    if (text_equal(given, text_of(name)) || text_equal(given, text_of(adapter->options.addresses[i] ?: name)))
       return i + 1;
   }
   if (!adapter->warned_of_node)
@@ -520,7 +520,7 @@ int adapter_open(uv_loop_t *loop, const struct adapter_options *options, struct 
                                         .node = (options->preferred + i) % options->address_count,
                                         .first = i,
                                         .count = (options->clients - i + programs - 1) / programs};
-    status = start(program, error);
+    status = options->addresses[program->node] ? start(program, error) : 0;
   }
   *made = adapter;
   return status;

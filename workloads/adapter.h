@@ -44,7 +44,8 @@ int adapter_open(uv_loop_t *loop, const struct adapter_options *options, struct 
                  struct error *error);
 
 /* Starts one extra program per node, for status queries that must not queue up after operations. The client
- * index is the node index. A program that cannot be started is logged and never responds. */
+ * index is the node index. A node whose address is NULL gets none. A program that cannot be started is logged
+ * and never responds. */
 struct adapter *adapter_open_questions(uv_loop_t *loop, const struct system_description *system,
                                        const char *const *addresses, size_t address_count,
                                        int64_t timeout_ns);

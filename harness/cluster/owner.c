@@ -316,7 +316,7 @@ static int open_nodes(struct owner *owner, struct error *error) {
                                           .died = on_worker_died,
                                           .context = owner};
   const struct system_description *system = options->cluster->system;
-  if (system->can_transfer || system->traits.changes_members)
+  if (system->can_transfer || system_changes_members(system))
     cluster_set_members_interface(owner->cluster, &(struct members_interface){owner, ask_members});
   int status = start_nemesis(owner, error);
   if (status == 0 && workers.count > 0)

@@ -160,6 +160,10 @@ struct cluster {
   } crash; /* For inject/crash_point.c */
   void (*died)(void *context, size_t node);
   void *died_context;
+  /* The nemesis answers these, with `died_context`. A node is held while a fault controls its process or its
+   * disk. It is back once it has responded since its last start, as far as that can be seen. */
+  bool (*is_held)(void *context, size_t node);
+  bool (*is_back)(void *context, size_t node);
   void (*hung)(void *context, size_t node);
   void *hung_context;
 };
@@ -227,9 +231,10 @@ int cluster_shape_links(struct cluster *cluster, const struct link_shape *shape,
 int cluster_count_shapes(struct cluster *cluster, size_t *shaped, struct link_counters *counters,
                          struct error *error);
 /* cluster_count_spares() returns the number of spare nodes, 0 or 1. cluster_lacks_members() returns why the
- * cluster lacks CAN_MEMBERS, CAN_TRANSFER or CAN_SPARE, or NULL if it has the capability. */
+ * cluster lacks one of CAPABILITIES_OF_MEMBERS, or NULL if it has the capability. */
 size_t cluster_count_spares(const struct cluster_options *options);
 const char *cluster_lacks_members(const struct cluster *cluster, enum capability capability);
+bool cluster_node_is_member(const struct cluster *cluster, size_t node);
 /* Deletes all data of a node that is not running. The node joins the cluster when it next starts. */
 int cluster_wipe(struct cluster *cluster, size_t node, struct error *error);
 

@@ -24,7 +24,7 @@ static void add_arguments(struct words *words, const struct cluster_node *node) 
 
 /* Returns the primary, or else another running member, or else the node itself. */
 static size_t contact_of(const struct cluster *cluster, size_t index) {
-  if (cluster->primary >= 0)
+  if (cluster->primary >= 0 && cluster_node_serves(cluster, (size_t)cluster->primary))
     return (size_t)cluster->primary;
   for (size_t i = 0; i < cluster_serving_nodes(cluster); i++)
     if (i != index && cluster->nodes[i].state == NODE_RUNNING && cluster_node_serves(cluster, i))
@@ -37,8 +37,10 @@ static struct words command_line(const struct cluster *cluster, size_t index, co
   const struct cluster_node *node = &cluster->nodes[index];
   struct system_node nodes[CLUSTER_NODES_MAX];
   struct words data = {0};
+  unsigned members = 0;
   for (size_t i = 0; i < cluster->size; i++) {
     const struct cluster_node *other = &cluster->nodes[i];
+    members |= (unsigned)cluster_node_is_member(cluster, i) << i;
     words_add(&data, "%s/data", other->home ? other->home : other->directory);
     nodes[i] = (struct system_node){.name = other->name,
                                     .host = other->host,
@@ -58,6 +60,7 @@ static struct words command_line(const struct cluster *cluster, size_t index, co
       .first_start = !node->has_run,
       .command = command,
       .primary = contact_of(cluster, index),
+      .members = members,
       .run = cluster->cluster_id,
       .shared = shared,
       .variables = {(const char *const *)cluster->variables.items,

@@ -3,9 +3,26 @@
 
 #include "nemesis/inject/member_changes.h"
 
+const char *system_lacks_members(const struct system_description *system, size_t nodes,
+                                 enum capability capability) {
+  if (capability == CAN_TRANSFER)
+    return system->can_transfer
+               ? NULL
+               : "the system's client cannot transfer leadership: 'questions' does not list transfer";
+  if (!system_changes_members(system))
+    return "the description lacks add-member and remove-member";
+  if (!system->add_member)
+    return NULL;
+  if (capability == CAN_DEMOTE)
+    return "only the reference master can demote a member";
+  if (capability == CAN_SPARE && system_role_nodes(system, nodes, 0).count == 1)
+    return "a single node has no majority without a second member (raise --nodes)";
+  return NULL;
+}
+
 size_t cluster_count_spares(const struct cluster_options *options) {
   if (!(options->needs & CAPABILITY_BIT(CAN_SPARE)) || options->nodes == CLUSTER_NODES_MAX ||
-      (options->system && !options->system->traits.changes_members))
+      (options->system && system_lacks_members(options->system, options->nodes, CAN_SPARE)))
     return 0;
   return options->provider != PROVIDER_SSH || cluster_has_host(&options->hosts, options->nodes) ? 1 : 0;
 }
@@ -19,10 +36,13 @@ void cluster_set_members_interface(struct cluster *cluster, const struct members
     membership_set_interface(cluster->membership, interface);
 }
 
-bool cluster_node_serves(const struct cluster *cluster, size_t node) {
+bool cluster_node_is_member(const struct cluster *cluster, size_t node) {
   assert(node < cluster->size);
-  return !cluster->nodes[node].off &&
-         (!cluster->membership || membership_role(cluster->membership, node) != MEMBER_ROLE_NONE);
+  return !cluster->membership || membership_role(cluster->membership, node) != MEMBER_ROLE_NONE;
+}
+
+bool cluster_node_serves(const struct cluster *cluster, size_t node) {
+  return cluster_node_is_member(cluster, node) && !cluster->nodes[node].off;
 }
 
 static const char *lacks_members(const struct cluster *cluster) {
@@ -44,7 +64,9 @@ static const char *lacks_spare(const struct cluster *cluster) {
 }
 
 const char *cluster_lacks_members(const struct cluster *cluster, enum capability capability) {
-  return capability == CAN_SPARE ? lacks_spare(cluster) : lacks_members(cluster);
+  return system_lacks_members(cluster->system, cluster->initial_members, capability)
+             ?: capability == CAN_SPARE ? lacks_spare(cluster)
+                                        : lacks_members(cluster);
 }
 
 int cluster_wipe(struct cluster *cluster, size_t index, struct error *error) {

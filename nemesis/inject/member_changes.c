@@ -3,13 +3,15 @@
  *   read the membership ──▶ choose the next action (roster.c) ──▶ perform it ──▶ read again …
  *
  * Only one request is pending at a time. If a response is lost, the membership is read again before the
- * action is repeated. */
+ * action is repeated. A system with add-member cannot be read, so admin/member_commands.c takes its steps. */
 #include "nemesis/inject/member_changes.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "nemesis/admin/member_commands.h"
 #include "nemesis/inject/fault_ops.h"
 #include "nemesis/inject/roster.h"
 
@@ -22,6 +24,7 @@ struct membership {
   bool has_interface;
   uv_timer_t timer;
   struct members seen;
+  struct member_commands commands; /* Its `cluster` is NULL unless the description has add-member. */
   bool request_pending, restoring;
   /* `version` counts the changes of the desired state. `read_version` is its value when the last request to
    * read the membership was sent. */
@@ -58,6 +61,8 @@ struct membership *membership_new(struct cluster *cluster) {
   membership->seen.leader = -1;
   for (size_t i = 0; i < cluster->size; i++)
     membership->seen.member_roles[i] = membership->roster.wanted[i];
+  if (cluster->system->add_member)
+    member_commands_init(&membership->commands, cluster);
   membership->settled = true;
   uv_timer_init(cluster->loop, &membership->timer);
   return membership;
@@ -72,6 +77,7 @@ void membership_free(struct membership *membership) {
     return;
   assert(!membership
               ->request_pending); /* struct members_interface guarantees that every request has completed. */
+  job_kill(&membership->commands.job);
   uv_close((uv_handle_t *)&membership->timer, on_closed);
 }
 
@@ -115,8 +121,19 @@ void membership_restore_initial(struct membership *membership) {
   if (membership->restoring)
     return;
   roster_reset(&membership->roster);
+  if (membership->commands.cluster) /* A node that is still a member is needed, and has kept its data. */
+    memset(membership->roster.wiped, false, sizeof membership->roster.wiped);
   start_polling(membership);
   membership->restoring = true;
+}
+
+void membership_resolve_doubts(struct membership *membership) {
+  if (membership->settled && standings_resolve_doubts(&membership->commands.standings))
+    start_polling(membership);
+}
+
+bool membership_note_exit(struct membership *membership, size_t node) {
+  return membership && membership->commands.cluster && member_commands_note_exit(&membership->commands, node);
 }
 
 bool membership_is_restoring(const struct membership *membership) {
@@ -136,6 +153,8 @@ bool membership_was_used(const struct membership *membership) {
 }
 
 enum member_role membership_role(const struct membership *membership, size_t node) {
+  if (membership->commands.cluster)
+    return standing_is_member(membership->commands.standings.of[node]) ? MEMBER_ROLE_VOTER : MEMBER_ROLE_NONE;
   return membership->seen.member_roles[node];
 }
 
@@ -269,9 +288,22 @@ static void on_members(void *context, const struct members_answer *answer) {
   perform(membership, roster_next(&membership->roster, &membership->seen, &nodes));
 }
 
+static void turn_by_commands(struct membership *membership) {
+  const struct roster_nodes nodes = nodes_now(membership);
+  const struct roster_step step =
+      member_commands_turn(&membership->commands, &membership->roster, &nodes, &membership->wait_reason);
+  membership->read_version = membership->version;
+  if (step.action != ROSTER_WAIT)
+    perform(membership, step);
+}
+
 static void turn(struct membership *membership) {
   if (membership->request_pending || !membership->has_interface)
     return;
+  if (membership->commands.cluster && membership->roster.leader < 0) {
+    turn_by_commands(membership);
+    return;
+  }
   if (membership->cluster->primary < 0) {
     error_set(&membership->wait_reason, ERR_UNAVAILABLE, "no primary is known");
     return;

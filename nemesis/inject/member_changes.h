@@ -27,6 +27,11 @@ void membership_want_leader(struct membership *membership, int node);
  * runs. */
 void membership_restore_initial(struct membership *membership);
 
+/* Once the desired state is reached, repeats each command that a delayed one may have undone. */
+void membership_resolve_doubts(struct membership *membership);
+/* Returns true if the node may have exited because it is not a member. Accepts NULL. */
+bool membership_note_exit(struct membership *membership, size_t node);
+
 bool membership_is_restoring(const struct membership *membership);
 
 /* Sends a single request to demote `voter`. It goes to the node `asked`, which is believed to be the primary.

@@ -54,9 +54,10 @@ static int install(struct cluster *cluster, const struct aim *aim, struct error 
     /* Kill the node now. It is wiped and restarted only after it has been removed, because a voter without
      * its data could break the promises that it made earlier. */
     status = cluster_kill(cluster, node, error);
-    if (status == 0)
-      membership_want_wipe(membership, node);
-    return status;
+    if (status != 0)
+      return status;
+    membership_want_wipe(membership, node);
+    return cluster->system->add_member ? GOES_ON : 0; /* The commands may fail. */
   default:
     membership_want(membership, node, MEMBER_ROLE_NONE);
     if (kind == FAULT_MEMBERSHIP_REPLACE) {

@@ -40,6 +40,15 @@ static bool is_up(struct server *server, const struct cluster_node *node) {
   return node->state == NODE_RUNNING && (find_listener(server, node) != 0 || server->port == 0);
 }
 
+bool servers_is_up(struct servers *servers, const struct cluster *cluster, size_t node) {
+  struct server *server = &servers->of[node];
+  const int usual = servers->of[0].port;
+  if (node >= cluster->initial_members &&
+      server->port == 0) /* The spare node has no clients to show its port. */
+    server->port = usual == cluster->nodes[0].client_port ? cluster->nodes[node].client_port : usual;
+  return is_up(server, &cluster->nodes[node]);
+}
+
 /* ---- Disks ---- */
 
 /* What a process writes while it starts, such as its settings, does not show where it keeps its data. */
@@ -192,7 +201,7 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   }
   if (touches & TOUCHES_CLOCKS)
     count(present, "clocks_read", has_read_clock(server, node));
-  if (touches & (TOUCHES_DISKS | TOUCHES_STORED)) {
+  if ((touches & (TOUCHES_DISKS | TOUCHES_STORED)) && present->plan.fault->kind != FAULT_WIPE) {
     sample_disk(server, node);
     count(present, "disks_written", server->has_written);
     count(present, "disks_synced", server->has_synced);

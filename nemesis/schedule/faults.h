@@ -31,9 +31,13 @@ enum capability {
   CAN_ZOOKEEPER, /* Inject faults into the ZooKeeper servers (one per node). */
   CAN_STORE,     /* Inject faults into the store that all masters share. */
   CAN_PLACES,    /* Hold a node at a file operation. */
+  CAN_DEMOTE,    /* Make a member a standby. */
   CAPABILITIES,
 };
 #define CAPABILITY_BIT(capability) (1u << (capability))
+#define CAPABILITIES_OF_MEMBERS                                                                              \
+  (CAPABILITY_BIT(CAN_TRANSFER) | CAPABILITY_BIT(CAN_MEMBERS) | CAPABILITY_BIT(CAN_SPARE) |                  \
+   CAPABILITY_BIT(CAN_DEMOTE))
 
 /* The state of a node, as last polled by the cluster's owner. */
 struct node_facts {

@@ -17,17 +17,18 @@ static size_t first_spare(const struct facts *facts) {
   return facts->initial_members ? facts->initial_members : facts->nodes;
 }
 
-/* Checks that `node` can be taken out of the voters. A primary must be known, because it receives the
- * request, and a majority of the remaining voters must be running. */
+/* Checks that `node` can be taken out of the voters. A primary must be known if the system has one, because
+ * it receives the request, and a majority of the remaining voters must be running. */
 static int check_voter(const struct aiming *aiming, size_t node) {
   const struct facts *facts = aiming->facts, voters = voters_of(facts);
   size_t others = 0, running = 0;
   for (size_t i = 0; i < facts->nodes; i++)
-    if (i != node && !facts->outside[i] && !facts->standby[i]) {
+    if (i != node && !facts->outside[i] && !facts->standby[i] &&
+        facts->roles.of[i] == facts->roles.of[node]) {
       others++;
       running += voters.free[i];
     }
-  if (facts->primary < 0)
+  if (facts->primary < 0 && !facts->leaderless)
     return error_set(aiming->error, ERR_UNAVAILABLE, "no primary is known");
   return running >= others / 2 + 1
              ? 0
@@ -104,7 +105,7 @@ static int aim_cut(const struct aiming *aiming) {
 static int aim_spare(const struct aiming *aiming) {
   const size_t spare = first_spare(aiming->facts);
   aim_set(aiming->aim, "keeps_data", random_chance(aiming->random, 0.5));
-  if (aiming->facts->primary < 0)
+  if (aiming->facts->primary < 0 && !aiming->facts->leaderless)
     return error_set(aiming->error, ERR_UNAVAILABLE, "no primary is known");
   if (spare >= aiming->facts->nodes || !aiming->facts->outside[spare])
     return error_set(aiming->error, ERR_UNAVAILABLE, "there is no spare node to add");
@@ -125,6 +126,7 @@ static int aim_replace(const struct aiming *aiming) {
 
 #define MEMBERSHIP(name, summary) .description = {"membership-" name, "membership", summary}
 #define WITH_MEMBERS .needs = CAPABILITY_BIT(CAN_MEMBERS), .touches = TOUCHES_MEMBERS
+#define WITH_DEMOTION (CAPABILITY_BIT(CAN_MEMBERS) | CAPABILITY_BIT(CAN_DEMOTE))
 #define WITH_SPARE(more)                                                                                     \
   .needs = CAPABILITY_BIT(CAN_MEMBERS) | CAPABILITY_BIT(CAN_SPARE), .touches = TOUCHES_MEMBERS | (more)
 
@@ -141,14 +143,14 @@ static const struct fault faults[] = {
      WITH_MEMBERS, .kind = FAULT_MEMBERSHIP_REMOVE, .at_primary = true, .nodes_min = 3, .aim = aim_primary},
     {MEMBERSHIP("replace", "replace a voter with a new node, then undo the replacement"),
      WITH_SPARE(TOUCHES_PROCESSES), .kind = FAULT_MEMBERSHIP_REPLACE, .nodes_min = 3, .aim = aim_replace},
-    {MEMBERSHIP("demote", "demote a voter to standby, then promote it again"), WITH_MEMBERS,
-     .kind = FAULT_MEMBERSHIP_DEMOTE, .nodes_min = 3, .aim = aim_any},
+    {MEMBERSHIP("demote", "demote a voter to standby, then promote it again"), .needs = WITH_DEMOTION,
+     .touches = TOUCHES_MEMBERS, .kind = FAULT_MEMBERSHIP_DEMOTE, .nodes_min = 3, .aim = aim_any},
     {MEMBERSHIP("wipe", "kill a node, delete its data, remove it and add it again"), .kind = FAULT_WIPE,
      .needs = CAPABILITY_BIT(CAN_MEMBERS),
      .touches = TOUCHES_MEMBERS | TOUCHES_PROCESSES | TOUCHES_DISKS | TOUCHES_STORED, .nodes_min = 3,
      .aim = aim_any},
     {MEMBERSHIP("cut", "isolate the primary and ask it to demote a voter; the change is lost on rejoin"),
-     .kind = FAULT_MEMBERSHIP_CUT, .needs = CAPABILITY_BIT(CAN_MEMBERS) | CAPABILITY_BIT(CAN_FILTER),
+     .kind = FAULT_MEMBERSHIP_CUT, .needs = WITH_DEMOTION | CAPABILITY_BIT(CAN_FILTER),
      .touches = TOUCHES_MEMBERS | TOUCHES_LINKS, .at_primary = true, .alone = true, .nodes_min = 3,
      .duration_min_ns = CUT_NS, .aim = aim_cut, .act_after_ns = CUT_NS / 2},
 };

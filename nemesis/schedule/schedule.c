@@ -229,14 +229,14 @@ static void time_crash_point(const struct nemesis_plan *plan, struct aim *aim) {
 }
 
 bool schedule_is_admin(const struct schedule *schedule, const struct fault *fault) {
-  (void)schedule;
-  return fault->kind == FAULT_COMMAND;
+  return fault->kind == FAULT_COMMAND ||
+         (schedule->has_member_commands && (fault->needs & CAPABILITY_BIT(CAN_MEMBERS)));
 }
 
 static bool share_queue(const struct schedule *schedule, const struct fault *fault,
                         const struct fault *other) {
   if (schedule_is_admin(schedule, fault))
-    return fault == other;
+    return fault == other || (fault->touches & other->touches & TOUCHES_MEMBERS);
   return fault_is_crash_point(fault) && fault_is_crash_point(other);
 }
 

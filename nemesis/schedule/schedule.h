@@ -75,7 +75,9 @@ struct schedule {
   int64_t next_ns; /* When `next` is due; NEVER if it waits for the active faults to be healed. */
   struct nemesis_plan scripted_plan; /* The plan that schedule_plan() last built from a script entry. */
   uint64_t numbered;
-  int64_t command_ns; /* The time limit of the user's commands, which the owner sets */
+  /* The owner sets these: the time limit of the user's commands, and whether they change the members. */
+  int64_t command_ns;
+  bool has_member_commands;
   struct failover_search failover;
   struct follow_ups follow_ups;
   struct nemesis_plan deferred;          /* While `next` is a follow-up, the plan whose turn it has taken */

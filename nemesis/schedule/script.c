@@ -172,7 +172,8 @@ void script_explain_missed(const struct script *script, const struct planned_fau
   if (script_cannot_observe(script, &entry->on, why))
     return;
   if (entry->give_up_ns == NEVER)
-    error_set(why, ERR_UNAVAILABLE, "an earlier crash point was still active when fault injection ended");
+    error_set(why, ERR_UNAVAILABLE,
+              "an earlier fault of its kind was still active when fault injection ended");
   else if (entry->on.set && entry->on.is_log)
     error_set(why, ERR_UNAVAILABLE, "no node logged a line that matches %s", shown(entry->log.pattern));
   else if (entry->give_up_ns != 0)

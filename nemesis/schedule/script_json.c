@@ -365,6 +365,8 @@ static int parse_entry(const json_t *object, const char *name, size_t number, si
                        text_begins(text_of(fault), text_of(ACTION)) ? "the lines 'action' of the description"
                                                                     : "assay nemesis list");
   entry->kind = entry->fault->kind;
+  if (entry->fault->is_brief && entry->for_ns == DURATION_UNTIL_END && !entry->until.set)
+    entry->for_ns = 0;
   if (entry->on.is_log && entry->whom == WHOM_DRAWN && !entry->has_links && !entry->role[0] &&
       strcmp(strrchr(entry->fault->description.name, '-') ?: "", "-one") == 0)
     entry->whom = WHOM_STEPPER;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "harness/campaign/search/pool.h"
 #include "nemesis/schedule/schedule.h"
 
 #define POINTS(suffix) CRASH_POINT "-kill-" suffix "," CRASH_POINT "-power-" suffix
@@ -26,6 +27,8 @@ const struct episode episodes[] = {
      .follow_ups = FOLLOW_UPS_USUAL ",partition-one,pause-one"},
     {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
      "failover:pause"},
+    {"members", "kill-primary,kill-one,partition-primary", MEMBER_CHANGES, 500, 1500,
+     .partner = MEMBER_CHANGES, .length = 3},
     {"routine", ACTION, "none", 300, 1500, .length = 2},
     {"upkeep", POINTS("one"), "none", 200, 1500, .strikes = ACTION, .strike_every_ms = 1000, .length = 3},
     {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one", .strike_every_ms = 3000,

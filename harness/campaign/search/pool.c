@@ -113,6 +113,9 @@ static void note_system_lacks(struct fault_pool *pool, const struct settings *se
                         .leaderless = !system->reports_primary,
                         .external = system->external,
                         .has_commands = settings->inject != NULL};
+  for (enum capability i = 0; i < CAPABILITIES; i++)
+    if (CAPABILITY_BIT(i) & CAPABILITIES_OF_MEMBERS)
+      facts.lacks[i] = system_lacks_members(system, facts.nodes, i);
   if (!system->can_transfer)
     facts.lacks[CAN_TRANSFER] = "the description lacks `questions transfer`";
   for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++) {
@@ -134,6 +137,8 @@ static void add_described(struct fault_pool *pool, const struct settings *settin
   for (size_t i = 0; i < pool->count && !strstr(system->faults ?: "", ACTION); i++)
     if (pool->faults[i].fault->action > 0)
       add_named(pool, settings, pool->faults[i].fault->description.name, words);
+  if (system->add_member && !strstr(system->faults ?: "", "members"))
+    words_add(words, MEMBER_CHANGES);
 }
 
 void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {

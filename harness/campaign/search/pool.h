@@ -5,6 +5,9 @@
 #include "harness/settings/settings.h"
 #include "nemesis/schedule/fault.h"
 
+#define MEMBER_CHANGES                                                                                       \
+  "membership-add,membership-remove-one,membership-remove-primary,membership-replace,membership-wipe"
+
 struct pool_fault {
   const struct fault *fault;
   struct words roles; /* The allowed suffixes, such as "@worker" or ""; empty if the fault is not allowed */

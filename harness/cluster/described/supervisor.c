@@ -36,7 +36,7 @@ struct polled_node {
 struct supervisor {
   struct node_options options;
   uv_timer_t timer;
-  const char *addresses[CLUSTER_NODES_MAX];
+  const char *addresses[CLUSTER_NODES_MAX]; /* NULL for a node whose role has no clients */
   struct child setup;
   bool prepared, closing;
   int64_t began_ns, attempt_ns, revived_ns;
@@ -142,7 +142,7 @@ static void run_setup(struct supervisor *supervisor) {
 static void elect(struct supervisor *supervisor) {
   int primary = -1;
   uint64_t term = 0;
-  for (size_t i = 0; i < cluster_serving_nodes(supervisor->options.cluster); i++) {
+  for (size_t i = 0; i < cluster_size(supervisor->options.cluster); i++) {
     const struct node_facts *facts = &supervisor->nodes[i].facts;
     if (facts->known && facts->primary && facts->term > term) {
       primary = (int)i;
@@ -220,9 +220,9 @@ static void on_primary_reply(void *context, const struct reply *reply) {
 static void poll_nodes(struct supervisor *supervisor) {
   static const struct request request = {
       .args = {.kind = OPERATION_CALL, .function = {.data = "primary", .size = 7}}};
-  for (size_t i = 0; supervisor->adapter && i < cluster_serving_nodes(supervisor->options.cluster); i++) {
+  for (size_t i = 0; supervisor->adapter && i < cluster_size(supervisor->options.cluster); i++) {
     struct polled_node *node = &supervisor->nodes[i];
-    if (node->polling)
+    if (node->polling || !supervisor->addresses[i])
       continue;
     node->polling = true;
     node->previous_query_ns = node->query_ns;
@@ -233,7 +233,7 @@ static void poll_nodes(struct supervisor *supervisor) {
 
 static void begin_polling(struct supervisor *supervisor) {
   const struct node_options *options = &supervisor->options;
-  const size_t count = cluster_serving_nodes(options->cluster);
+  const size_t count = cluster_size(options->cluster);
   for (size_t i = 0; i < count; i++)
     supervisor->nodes[i] = (struct polled_node){.supervisor = supervisor, .index = i};
   supervisor->adapter =
@@ -298,8 +298,9 @@ static int supervisor_open(const struct node_options *options, void **state, str
   supervisor->setup_limit_ns = supervisor_setup_limit_ns(options->system);
   supervisor->attempt_limit_ns = setup_ns > 0 ? setup_ns : system_scale_ns(options->system, FIRST_ATTEMPT_NS);
   cluster_export_variables(options->cluster);
-  for (size_t i = 0; i < cluster_serving_nodes(options->cluster); i++)
-    supervisor->addresses[i] = cluster_client_address(options->cluster, i);
+  for (size_t i = 0; i < cluster_size(options->cluster); i++)
+    if (i < cluster_serving_nodes(options->cluster) || i >= cluster_initial_size(options->cluster))
+      supervisor->addresses[i] = cluster_client_address(options->cluster, i);
   if (options->system->can_transfer && options->nemesis)
     supervisor->transfer =
         transfer_open(options->loop, options->system, options->cluster, supervisor->addresses);

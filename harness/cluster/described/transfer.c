@@ -69,7 +69,7 @@ static void start_transfer(struct leader_transfer *transfer, size_t from, size_t
       .args = {.kind = OPERATION_CALL, .function = text_of("transfer"), .value = text_of(name)}};
   if (!transfer->adapter)
     transfer->adapter = adapter_open_questions(transfer->loop, transfer->system, transfer->addresses,
-                                               cluster_serving_nodes(transfer->cluster), within_ns);
+                                               cluster_size(transfer->cluster), within_ns);
   transfer->from = from;
   transfer->deadline_ns = time_monotonic_ns() + within_ns;
   transfer->clients[from] = (struct transfer_client){transfer, true};

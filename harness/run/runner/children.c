@@ -176,6 +176,8 @@ static void on_nemesis_line(struct child *child, const char *text) {
                             strcmp(document_string(event, "role", ""), "unreachable") != 0);
   else if (strcmp(kind, "healed") == 0)
     handle_healed(runner, event);
+  else if (strcmp(kind, "unrestored") == 0)
+    error_set(&runner->unrestored, ERR_IO, "%s", document_string(event, "reason", ""));
   else if (strcmp(kind, "awaiting-clocks") == 0)
     runner_await_clocks(runner);
   else if (strcmp(kind, "replicas") == 0)

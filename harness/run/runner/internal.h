@@ -70,6 +70,7 @@ struct runner {
   size_t crashes;
   struct log_message last_crash;
   struct recovery recovery;
+  struct error unrestored; /* Why the initial members are not back; its code is 0 if they are */
   struct listening listening;
   int64_t totals[RATE_WINDOW];
   size_t ticks;

@@ -258,6 +258,13 @@ static bool has_written(const struct runner *runner) {
   return false;
 }
 
+static bool has_written_since(const struct runner *runner, int64_t since_ns) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].last_write_ns > since_ns)
+      return true;
+  return false;
+}
+
 /* Some systems serve reads long before they accept writes, and a fault in that time can keep them from ever
  * starting. A schedule alone keeps its times. A system with a status is ready only with a primary. */
 static void start_faults(struct runner *runner) {
@@ -282,7 +289,10 @@ void runner_advance(struct runner *runner) {
       runner_enter(runner, RECOVERING);
     break;
   case RECOVERING:
-    if (has_recovered(runner))
+    /* A node that is missing from a working cluster may only have been removed. */
+    if (runner->unrestored.code != 0 && has_written_since(runner, runner->healed_ns))
+      runner_fail(runner, "cannot restore the initial membership: %s", runner->unrestored.message);
+    else if (runner->unrestored.code == 0 && has_recovered(runner))
       runner_enter(runner, FINAL);
     break;
   case PAUSING:
