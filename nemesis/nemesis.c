@@ -96,7 +96,7 @@ static void end_shard_turn(struct nemesis *nemesis, const struct aim *aim) {
     nemesis->last_shard_primary = (size_t)hit;
 }
 
-static int install(struct nemesis *nemesis, size_t which, bool may_retry, struct error *error) {
+int nemesis_install_due(struct nemesis *nemesis, size_t which, bool may_retry, struct error *error) {
   struct schedule *schedule = &nemesis->schedule;
   const struct facts facts = nemesis_facts(nemesis);
   struct aim aim;
@@ -205,6 +205,7 @@ static void report_healed(struct nemesis *nemesis, const struct present *healed,
     json_object_set_new(value, "reason", nemesis_error_json(&healed->failed));
     nemesis->failed_number = healed->plan.number;
     nemesis->failed = healed->failed;
+    nemesis->upgrade.has_failed |= healed->plan.fault->kind == FAULT_UPGRADE;
   } else if (fault_ops_of(healed->plan.fault)->measure || healed->evidence_count > 0) {
     json_object_set_new(value, "evidence", evidence_of(healed));
   }
@@ -245,7 +246,7 @@ int nemesis_heal_present(struct nemesis *nemesis, size_t which, struct error *er
     const struct present healed = *present;
     schedule_healed(schedule, which, now_ns);
     nemesis->healed_at = nemesis->seen.counts[COUNTER_OPERATION];
-    /* Make the next random fault wait for a successful operation (see is_served()), unless the system
+    /* Make the next random fault wait for a successful operation (see nemesis_is_served()), unless the system
      * recovers promptly or no operation has succeeded so far. */
     nemesis->healed_ns =
         !nemesis->cluster->system->traits.recovers_promptly && nemesis->healed_at > 0 ? now_ns : 0;
@@ -313,7 +314,11 @@ static void act(struct nemesis *nemesis, size_t which) {
 static void on_timer(uv_timer_t *timer);
 
 static void wait_for_turn(struct nemesis *nemesis) {
-  const int64_t poll_ns = nemesis_read_logs(nemesis) ? time_monotonic_ns() + LOG_POLL_NS : NEVER;
+  int64_t poll_ns = nemesis->upgrade.due_ns;
+  if (nemesis_read_logs(nemesis))
+    poll_ns = time_monotonic_ns() + LOG_POLL_NS;
+  else if (poll_ns < time_monotonic_ns())
+    poll_ns = time_monotonic_ns() + RECHECK_NS;
   const int64_t due_ns = schedule_when(&nemesis->schedule), when_ns = due_ns < poll_ns ? due_ns : poll_ns;
   if (when_ns == NEVER)
     return;
@@ -327,7 +332,7 @@ static void wait_for_turn(struct nemesis *nemesis) {
 /* Returns true if the next random fault may start: either it need not wait for a successful operation
  * (`healed_ns` is 0), or the wait has timed out. The reference master recovers within a second, but other
  * systems may take half a minute, and a fault that hits them before they recover tests nothing. */
-static bool is_served(const struct nemesis *nemesis, int64_t now_ns) {
+bool nemesis_is_served(const struct nemesis *nemesis, int64_t now_ns) {
   return nemesis->healed_ns == 0 ||
          now_ns - nemesis->healed_ns > system_scale_ns(nemesis->cluster->system, SERVED_WITHIN_NS);
 }
@@ -336,8 +341,10 @@ static bool is_served(const struct nemesis *nemesis, int64_t now_ns) {
 static bool may_start_next(const struct nemesis *nemesis, int64_t now_ns) {
   const struct schedule *schedule = &nemesis->schedule;
   const struct system_description *system = nemesis->cluster->system;
+  if (upgrade_has_priority(nemesis))
+    return false;
   if (!schedule->next.followed)
-    return is_served(nemesis, now_ns);
+    return nemesis_is_served(nemesis, now_ns);
   bool responds = true;
   for (size_t i = 0; system->reports_primary && i < cluster_serving_nodes(nemesis->cluster); i++)
     responds &= !(schedule->next.followed >> i & 1) || nemesis->nodes[i].known;
@@ -352,12 +359,14 @@ static void on_timer(uv_timer_t *timer) {
   struct error error = {0};
   switch (schedule_turn(&nemesis->schedule, now_ns, &which)) {
   case TURN_NONE:
+    upgrade_turn(nemesis);
     break;
   case TURN_INSTALL:
     if (which != WHICH_DRAWN || may_start_next(nemesis, now_ns))
-      install(nemesis, which, true, &error);
+      nemesis_install_due(nemesis, which, true, &error);
     else
       schedule_delay(&nemesis->schedule, now_ns + RECHECK_NS);
+    upgrade_turn(nemesis);
     break;
   case TURN_ACT:
     (nemesis->schedule.present[which].begins ? await_present : act)(nemesis, which);
@@ -396,6 +405,8 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   if (options->schedule)
     status = nemesis_read_schedule(options->schedule, cluster_initial_size(cluster), &made->schedule.script,
                                    error);
+  if (status == 0)
+    status = upgrade_prepare(made, options, error);
   if (status == 0 && options->places && cluster->places) {
     json_t *rows = nemesis_read_places(options->places, error);
     status = rows ? 0 : ERR_BAD_INPUT;
@@ -555,7 +566,7 @@ int nemesis_install(struct nemesis *nemesis, const char *entry, uint64_t *number
     return status;
   *number = schedule_plan(&nemesis->schedule, which)->number;
   if (script_due(&nemesis->schedule.script, time_monotonic_ns()) == which)
-    status = install(nemesis, which, false, error);
+    status = nemesis_install_due(nemesis, which, false, error);
   wait_for_turn(nemesis);
   return status;
 }
@@ -635,6 +646,7 @@ void nemesis_start(struct nemesis *nemesis) {
     log_error("%s", error.message); /* The next fault on that disk fails too. */
   note_load(nemesis);
   schedule_begin(&nemesis->schedule, time_monotonic_ns());
+  upgrade_begin(nemesis);
   observe(nemesis);
 }
 

@@ -293,6 +293,7 @@ struct nemesis_options {
   int64_t duration_ns; /* Mean duration of a fault; 0 for the default of 2.4 s. */
   int64_t failover_wait_ns, until_failover_ns; /* See struct schedule_options. */
   const char *follow_ups;                      /* See fault_follow_ups_check(). May be NULL. */
+  int64_t load_ns;                             /* The time over which an upgrade in `families` is spread */
   /* NULL-terminated list of strings such as "FAULTS=30s"; may be NULL. The faults that a string names are
    * taken out of the normal rotation and injected at that mean interval. */
   const char *const *paces;
@@ -373,6 +374,9 @@ struct nemesis;
  *
  * Schedule entries that are still pending when fault injection ends are reported as skipped.
  *
+ * {"event": "unrestored", "reason": …} says that the user's commands have not brought back the initial
+ * members.
+ *
  * {"event": "node", "node": "n2", "state": …, "reason": "signal 6 (Aborted)"} reports a node's state: "died",
  * "ended" (an exit that an active fault allows), "lost" (its host is unreachable, which ends the run) or
  * "restarted". A node that dies unexpectedly is reported at once and restarted when the next fault is healed.
@@ -423,7 +427,8 @@ void nemesis_stop(struct nemesis *nemesis,
 /* Returns how long nemesis_stop() goes on after the last event of a fault. */
 int64_t nemesis_stop_limit_ns(const struct system_description *system);
 /* nemesis_stop() waits until drifted clocks show the true time, and emits {"event": "awaiting-clocks"} every
- * second meanwhile. This turns that off, for a cluster that is about to end. */
+ * second meanwhile. It also completes an upgrade, and has removed nodes added again. This turns all that off,
+ * for a cluster that is about to end. */
 void nemesis_abandon_clocks(struct nemesis *nemesis);
 /* Closes the history and frees the nemesis, which may be NULL. It heals nothing, so call nemesis_stop()
  * before or cluster_free() afterwards. The loop must run once more to close the handles. */

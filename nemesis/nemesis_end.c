@@ -137,8 +137,9 @@ static void on_stop(uv_timer_t *timer) {
   /* The nodes of a cluster that is about to end need not join it again. */
   const bool abandons = nemesis->abandons_clocks && nemesis->schedule.has_member_commands &&
                         holds_only_members(&nemesis->schedule);
-  if (goes_on && !abandons &&
-      time_monotonic_ns() < nemesis->progress_ns + nemesis_stop_limit_ns(nemesis->cluster->system)) {
+  if ((goes_on && !abandons &&
+       time_monotonic_ns() < nemesis->progress_ns + nemesis_stop_limit_ns(nemesis->cluster->system)) ||
+      upgrade_finish(nemesis)) {
     uv_timer_start(&nemesis->timer, on_stop, STOP_POLL_MS, 0);
     return;
   }

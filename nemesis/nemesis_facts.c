@@ -50,6 +50,8 @@ struct facts nemesis_facts(const struct nemesis *nemesis) {
   for (size_t i = 0; i < facts.nodes; i++) {
     facts.free[i] = cluster_node_state(nemesis->cluster, i) == NODE_RUNNING;
     facts.node[i] = nemesis->nodes[i];
+    if (!facts.lacks[CAN_UPGRADE])
+      facts.upgrade[i] = nemesis->cluster->nodes[i].awaits_upgrade ? UPGRADE_DUE : UPGRADE_DONE;
     facts.outside[i] = membership && membership_role(membership, i) == MEMBER_ROLE_NONE;
     facts.standby[i] = membership && membership_role(membership, i) == MEMBER_ROLE_STANDBY;
   }

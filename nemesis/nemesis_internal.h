@@ -30,6 +30,11 @@ struct nemesis {
   struct node_facts nodes[CLUSTER_NODES_MAX];
   int64_t answered_ns[CLUSTER_NODES_MAX]; /* When each node last reported its role */
   struct servers servers;
+  struct {
+    size_t entry; /* The entry of the script that each step uses anew */
+    int64_t share_ns, due_ns;
+    bool has_failed;
+  } upgrade;
   struct observed_counts seen;
   /* Number of the last fault that was skipped after its injection had begun. `failed` has the reason. */
   uint64_t failed_number;
@@ -46,6 +51,12 @@ struct nemesis {
 };
 
 /* ---- nemesis.c ---- */
+
+/* Injects the script's entry `which`, or the next random fault, or reports why it is skipped. */
+int nemesis_install_due(struct nemesis *nemesis, size_t which, bool may_retry, struct error *error);
+
+/* Returns true unless the next random fault still waits for a client operation to succeed. */
+bool nemesis_is_served(const struct nemesis *nemesis, int64_t now_ns);
 
 /* Heals the fault schedule.present[which]. Returns 0, an error, or GOES_ON if the injection or the heal is
  * still in progress. */
@@ -71,6 +82,19 @@ bool nemesis_is_back(void *context, size_t node);
 unsigned nemesis_unobservable_counters(const struct cluster *cluster);
 
 int nemesis_read_schedule(const char *path, size_t nodes, struct script *script, struct error *error);
+
+/* ---- admin/upgrade.c: these do nothing unless a node awaits its upgrade ---- */
+
+/* Call the first before the random faults are planned, and the second when the faults begin. */
+int upgrade_prepare(struct nemesis *nemesis, const struct nemesis_options *options, struct error *error);
+void upgrade_begin(struct nemesis *nemesis);
+/* Takes the next step once `upgrade.due_ns` has passed. */
+void upgrade_turn(struct nemesis *nemesis);
+/* Returns true while random faults must wait for a step. */
+bool upgrade_has_priority(const struct nemesis *nemesis);
+/* Takes the remaining steps after the last heal. Returns true if it must be called again; otherwise it has
+ * reported any that it gave up. */
+bool upgrade_finish(struct nemesis *nemesis);
 
 /* ---- nemesis_logs.c ---- */
 

@@ -77,7 +77,8 @@ struct cluster_settings {
       FLAG("old-master", FLAG_STRING, &(to)->old_master, "PROGRAM",                                          \
            "older master executable, for the old-build fault", 0, 0),                                        \
       FLAG("old", FLAG_LIST, &(to)->old, "NAME=VALUE",                                                       \
-           "variable that selects an older build of another system, for the old-build fault", 0, 0),         \
+           "variable that selects an older build of another system, for the faults upgrade and old-build",   \
+           0, 0),                                                                                            \
       JOURNAL_FLAGS(&(to)->journal),                                                                         \
       FLAG("session-timeout", FLAG_DURATION, &(to)->journal.session_timeout_ns, "TIME",                      \
            "ZooKeeper session timeout of a shared journal (default 2s)", 400e6, 60e9),                       \

@@ -100,8 +100,9 @@ struct cluster_node {
   int64_t started_ns; /* Monotonic time of its last start, or 0. */
   int64_t log_offset; /* Size of its log before that start. */
   bool has_run; /* The node has been started before, possibly by an earlier cluster in the same directory. */
-  bool old_build; /* The next start uses the old build. */
-  bool off;       /* The node should not run, and cluster_start() ignores it. */
+  bool old_build;      /* The next start uses the old build. */
+  bool awaits_upgrade; /* It has had no other build. */
+  bool off;            /* The node should not run, and cluster_start() ignores it. */
   /* The node starts with the description's `join` command, so it learns the membership from the others. */
   bool joins;
   /* The process was alive when it was sent SIGKILL (`killed`) or SIGTERM (`terminated`). */

@@ -14,6 +14,7 @@ static const struct fault_ops *const ops_by_kind[FAULT_KINDS] = {
     [FAULT_KILL_LOOP] = &kill_loop_ops,
     [FAULT_STOP] = &stop_ops,
     [FAULT_OLD_BUILD] = &old_build_ops,
+    [FAULT_UPGRADE] = &upgrade_ops,
     [FAULT_DESCRIPTORS] = &limit_ops,
     [FAULT_MEMORY] = &limit_ops,
     [FAULT_PROCESSOR] = &processor_ops,

@@ -36,7 +36,7 @@ extern const struct fault_ops partition_ops, stall_ops, pause_ops, kill_ops, sto
     kill_loop_ops, old_build_ops, limit_ops, processor_ops, shape_ops, slow_close_ops, flap_ops,
     clock_fault_ops, strobe_ops, power_loss_ops, disk_fault_ops, rot_ops, snapshot_fault_ops, membership_ops,
     membership_cut_ops, zookeeper_cut_ops, zookeeper_kill_ops, zookeeper_pause_ops, store_fault_ops,
-    command_ops, crash_point_ops;
+    command_ops, crash_point_ops, upgrade_ops;
 
 /* Returns an error if the fault `command` is still active. */
 int command_check_healed(const struct cluster *cluster, struct error *error);

@@ -95,6 +95,34 @@ static int heal_old(struct cluster *cluster, const struct aim *aim, struct error
 
 const struct fault_ops old_build_ops = {.install = install_old, .heal = heal_old};
 
+static int install_upgrade(struct cluster *cluster, const struct aim *aim, struct error *error) {
+  for (size_t i = 0; i < cluster_size(cluster); i++)
+    cluster->nodes[i].awaits_upgrade &= !aim->targets[i];
+  return change_build(cluster, aim, false, error) ?: GOES_ON;
+}
+
+static int await_upgrade(struct cluster *cluster, const struct aim *aim, struct error *error) {
+  for (size_t i = 0; i < cluster_size(cluster); i++)
+    if (aim->targets[i] && !cluster->is_back(cluster->died_context, i)) {
+      error_set(error, ERR_TIMEOUT,
+                "%s did not respond with the current build; see its log, or raise action-time",
+                cluster_node_name(cluster, i));
+      return GOES_ON;
+    }
+  return 0;
+}
+
+/* A step is never undone, because the node may have converted its data. */
+static int heal_upgrade(struct cluster *cluster, const struct aim *aim, struct error *error) {
+  (void)cluster;
+  (void)aim;
+  (void)error;
+  return 0;
+}
+
+const struct fault_ops upgrade_ops = {
+    .install = install_upgrade, .await = await_upgrade, .heal = heal_upgrade};
+
 /* ---- Descriptors and memory ---- */
 
 static int limit_one(struct cluster *cluster, size_t node, const void *what, struct error *error) {

@@ -163,6 +163,10 @@ static bool ignores_old(const struct cluster *cluster) {
 
 /* ---- Faults ---- */
 
+static bool changes_build(const struct fault *fault) {
+  return fault->kind == FAULT_OLD_BUILD || fault->kind == FAULT_UPGRADE;
+}
+
 void servers_watch(struct servers *servers, struct cluster *cluster, const struct aim *aim) {
   for (size_t i = 0; is_inspected(cluster) && i < cluster->size; i++) {
     if (!aim->targets[i])
@@ -172,7 +176,7 @@ void servers_watch(struct servers *servers, struct cluster *cluster, const struc
       find_other_port(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_PROCESSES)
       servers->of[i].listener = find_listener(&servers->of[i], &cluster->nodes[i]);
-    if (aim->fault->kind == FAULT_OLD_BUILD)
+    if (changes_build(aim->fault))
       servers->of[i].program = program_of(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_CLOCKS)
       clock_page_watch(local_clock_page(cluster, i), servers->of[i].port ?: cluster->nodes[i].client_port);
@@ -194,7 +198,7 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   if ((touches & TOUCHES_PROCESSES) && server->listener != 0)
     count(present, "servers_missed",
           find_listener(server, node) == server->listener && port_holder(node, server->listener) == 0);
-  if (present->plan.fault->kind == FAULT_OLD_BUILD) {
+  if (changes_build(present->plan.fault)) {
     const bool is_same = server->program != 0 && program_of(server, node) == server->program;
     count(present, "programs_unchanged", is_same);
     count(present, "builds_unchanged", is_same && ignores_old(node->cluster));

@@ -12,7 +12,7 @@ struct servers {
   struct server {
     int port;         /* Where it was last seen to listen for clients, or 0 */
     ino_t listener;   /* That socket before the last fault on its processes, or 0 */
-    uint64_t program; /* Identifies what held it before the last old-build, or is 0 */
+    uint64_t program; /* Identifies what held it before the last change of build, or is 0 */
     /* The start time of the last process that was seen under load, and the counters of its disk then */
     int64_t started_ns;
     struct disk_counters disk;

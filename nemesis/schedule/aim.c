@@ -143,6 +143,7 @@ static struct facts members_of(const struct facts *facts, size_t *numbers) {
     members.standby[at] = facts->standby[i];
     members.outside[at] = false;
     members.node[at] = facts->node[i];
+    members.upgrade[at] = facts->upgrade[i];
     members.roles.of[at] = facts->roles.of[i];
     if (facts->primary == (int)i)
       members.primary = (int)at;

@@ -6,9 +6,9 @@
 #include "nemesis/schedule/planner.h"
 
 static const struct fault_table *const tables[] = {
-    &partition_faults, &process_faults,  &lifecycle_faults,  &link_faults,       &clock_faults,
-    &disk_faults,      &snapshot_faults, &resource_faults,   &membership_faults, &zookeeper_faults,
-    &store_faults,     &command_faults,  &crash_point_faults};
+    &partition_faults, &process_faults,  &lifecycle_faults,   &link_faults,       &clock_faults,
+    &disk_faults,      &snapshot_faults, &resource_faults,    &membership_faults, &zookeeper_faults,
+    &store_faults,     &command_faults,  &crash_point_faults, &upgrade_faults};
 
 static size_t catalogue(const struct fault **faults) {
   size_t count = 0;

@@ -36,6 +36,14 @@ static const struct aim_number *neutral_number(const struct aim *aim) {
   return found;
 }
 
+/* A cluster may give up its old format once all its members have the new build. */
+static bool strands_old_node(const struct fault *fault, const struct facts *facts, size_t node) {
+  size_t old = 0;
+  for (size_t i = 0; i < facts->nodes; i++)
+    old += facts->upgrade[i] == UPGRADE_DUE && facts->roles.of[i] == facts->roles.of[node];
+  return (fault->needs & CAPABILITY_BIT(CAN_MEMBERS)) && facts->upgrade[node] == UPGRADE_DUE && old == 1;
+}
+
 int aim_check_effect(const struct aim *aim, const struct facts *facts, struct error *error) {
   const struct aim_number *neutral = neutral_number(aim);
   const bool linked = aim->cuts || aim->shapes;
@@ -51,6 +59,17 @@ int aim_check_effect(const struct aim *aim, const struct facts *facts, struct er
   if (neutral)
     return error_set(error, ERR_UNAVAILABLE, "it would have no effect, because numbers.%s is %g",
                      neutral->name, neutral->value);
+  for (size_t i = 0; i < facts->nodes; i++) {
+    if (!aim->targets[i])
+      continue;
+    if (aim->fault->kind == FAULT_UPGRADE && facts->upgrade[i] == UPGRADE_DONE)
+      return error_set(error, ERR_UNAVAILABLE, "n%zu already runs the current build", i + 1);
+    if (aim->fault->kind == FAULT_OLD_BUILD && facts->upgrade[i] == UPGRADE_DUE)
+      return error_set(error, ERR_UNAVAILABLE, "n%zu has not been upgraded yet", i + 1);
+    if (strands_old_node(aim->fault, facts, i))
+      return error_set(error, ERR_UNAVAILABLE,
+                       "n%zu is the last node with the old build, and may be unable to join again", i + 1);
+  }
   if (aim_has(aim, "to_node") && aim_get(aim, "to_node") == facts->primary + 1)
     return error_set(error, ERR_UNAVAILABLE, "n%d (to_node) is already the primary", facts->primary + 1);
   return 0;

@@ -69,6 +69,7 @@ enum fault_kind {
   FAULT_COMMAND,
   FAULT_POINT_KILL, /* The two kinds of crash points */
   FAULT_POINT_POWER_LOSS,
+  FAULT_UPGRADE,
   FAULT_KINDS
 };
 
@@ -81,6 +82,9 @@ struct roles {
   bool serves[CLUSTER_NODES_MAX]; /* For each role: whether it serves clients, and so can have a primary. */
   size_t of[CLUSTER_NODES_MAX];   /* For each node: the index of its role. */
 };
+
+/* How far a rolling upgrade has come at a node. */
+enum upgrade_state { UPGRADE_NONE, UPGRADE_DUE, UPGRADE_DONE };
 
 /* The caller's latest view of the cluster, used to choose a fault's targets and while the fault is active. */
 struct facts {
@@ -98,6 +102,7 @@ struct facts {
   bool drawn;                      /* The fault is random (chosen by the planner), not scripted. */
   bool plans_overlaps;             /* The plan includes faults that prefer to overlap with others. */
   struct node_facts node[CLUSTER_NODES_MAX];
+  enum upgrade_state upgrade[CLUSTER_NODES_MAX];
   const char *lacks[CAPABILITIES]; /* Why the cluster lacks each capability; NULL if it has it. */
   bool simulated;                  /* The cluster runs in the simulator. */
   bool external;                   /* Assay did not start the nodes, so only FAULT_COMMAND is possible. */
@@ -214,7 +219,8 @@ struct fault {
   bool restarts_first; /* The crash point begins with a kill, to reach the steps of recovery. */
   const char *made_of; /* For a crash point, the ordinary faults that it amounts to */
   size_t action;       /* For FAULT_COMMAND, the number of the system's action, from 1; 0 for --inject */
-  bool is_brief;       /* Its work may be over long before its heal, so an overlapping fault comes early. */
+  bool is_brief; /* It has nothing to undo, so an overlapping fault comes early, and a scripted one ends with
+                    its work. */
   size_t nodes_min;
   /* Number of copies in the planner's deck (struct deck), and so the fault's relative frequency; 0 means
    * one. */
@@ -322,7 +328,7 @@ struct fault_table {
 
 extern const struct fault_table partition_faults, process_faults, lifecycle_faults, link_faults, clock_faults,
     disk_faults, snapshot_faults, resource_faults, membership_faults, zookeeper_faults, store_faults,
-    crash_point_faults;
+    crash_point_faults, upgrade_faults;
 extern struct fault_table command_faults;
 
 #define FAMILIES_MAX 24

@@ -32,6 +32,7 @@ enum capability {
   CAN_STORE,     /* Inject faults into the store that all masters share. */
   CAN_PLACES,    /* Hold a node at a file operation. */
   CAN_DEMOTE,    /* Make a member a standby. */
+  CAN_UPGRADE,   /* Start the cluster with an older build. */
   CAPABILITIES,
 };
 #define CAPABILITY_BIT(capability) (1u << (capability))
@@ -65,6 +66,9 @@ const struct fault_description *fault_list(void); /* Returns all faults; the las
 #define ACTIONS_MAX 12
 void catalogue_clear_actions(void);
 void catalogue_add_action(const char *name, bool has_undo, bool is_alone);
+
+/* The fault, and its family, that takes one node of a cluster from the old build to the current one. */
+#define UPGRADE "upgrade"
 
 /* A named set of faults. */
 struct fault_mix {

@@ -43,6 +43,18 @@ static int aim_rolling(const struct aiming *aiming) {
   return aim_at_all(aiming);
 }
 
+/* During an upgrade, only an upgraded node can go back. */
+static int aim_downgrade(const struct aiming *aiming) {
+  struct facts upgraded = *aiming->facts;
+  struct aiming restricted = *aiming;
+  for (size_t i = 0; i < upgraded.nodes; i++)
+    upgraded.free[i] &= upgraded.upgrade[i] != UPGRADE_DUE;
+  restricted.facts = &upgraded;
+  if (aim_at_primary_or_one(&restricted) == 0)
+    return 0;
+  return error_set(aiming->error, ERR_UNAVAILABLE, "no node is running the current build");
+}
+
 #define LIFECYCLE(name, summary)                                                                             \
   .description = {name, "lifecycle", summary}, .touches = TOUCHES_PROCESSES, .nodes_min = 1
 
@@ -61,9 +73,38 @@ static const struct fault lifecycle_entries[] = {
     {LIFECYCLE("old-build", "restart a node with an older build for a while"), .kind = FAULT_OLD_BUILD,
      .needs = CAPABILITY_BIT(CAN_OLD_BUILD),
      .may_exit = true, /* The old build may reject data that a newer build wrote. */
-     .aim = aim_at_primary_or_one},
+     .aim = aim_downgrade},
 };
 const struct fault_table lifecycle_faults = {lifecycle_entries, ARRAY_SIZE(lifecycle_entries)};
+
+/* ---- The rolling upgrade ---- */
+
+/* Leaves the primary to the end, as most manuals demand. */
+static int aim_upgrade(const struct aiming *aiming) {
+  struct facts old = *aiming->facts;
+  struct aiming restricted = *aiming;
+  size_t count = 0;
+  for (size_t i = 0; i < old.nodes; i++) {
+    old.free[i] &= old.upgrade[i] != UPGRADE_DONE;
+    count += old.free[i];
+  }
+  if (count == 0)
+    return error_set(aiming->error, ERR_UNAVAILABLE, "no node is running the old build");
+  restricted.facts = &old;
+  return count == 1 ? aim_at_one(&restricted) : aim_at_follower(&restricted);
+}
+
+static const struct fault upgrade_entries[] = {
+    {.description = {UPGRADE, UPGRADE, "start on an older build, and upgrade the nodes one after another"},
+     .kind = FAULT_UPGRADE,
+     .needs = CAPABILITY_BIT(CAN_UPGRADE),
+     .touches = TOUCHES_PROCESSES,
+     .named_only = true,
+     .is_brief = true,
+     .nodes_min = 1,
+     .aim = aim_upgrade},
+};
+const struct fault_table upgrade_faults = {upgrade_entries, ARRAY_SIZE(upgrade_entries)};
 
 /* ---- Resources ---- */
 

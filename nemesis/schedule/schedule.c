@@ -50,6 +50,12 @@ static void plan_swarm(struct schedule *schedule, const struct facts *facts, uns
                tempo.duration_ns);
 }
 
+/* The owner paces an upgrade itself. A cluster without an old build keeps it, so that it is reported. */
+static void drop_upgrade(const struct facts *facts, const struct fault **faults, size_t *count) {
+  if (*count > 0 && faults[*count - 1]->kind == FAULT_UPGRADE && !facts->lacks[CAN_UPGRADE])
+    --*count; /* It is the last in the catalogue. */
+}
+
 int schedule_draw(struct schedule *schedule, const struct schedule_options *options,
                   const struct facts *facts, struct error *error) {
   const struct fault *faults[FAULTS_MAX] = {NULL};
@@ -72,6 +78,8 @@ int schedule_draw(struct schedule *schedule, const struct schedule_options *opti
     memcpy(swarm->drawn, faults, sizeof faults);
     swarm_draw(options->seed, swarm->drawn, &swarm->drawn_count, &tempo);
   }
+  drop_upgrade(facts, swarm->drawn, &swarm->drawn_count);
+  drop_upgrade(facts, faults, &count);
   pace_plan(options->paces, options->seed, tempo.duration_ns, facts, faults, &count, &schedule->script);
   if (is_swarm) {
     memcpy(swarm->possible, faults, sizeof faults);
@@ -153,7 +161,7 @@ static bool has_served_list(const struct schedule *schedule) {
     catalogue_select(word, faults, &count, NULL);
     is_served = count == 0;
     while (count-- > 0)
-      is_served |= was_drawn(schedule, faults[count]);
+      is_served |= was_drawn(schedule, faults[count]) || faults[count]->kind == FAULT_UPGRADE;
   }
   free(copy);
   return is_served;
@@ -229,7 +237,7 @@ static void time_crash_point(const struct nemesis_plan *plan, struct aim *aim) {
 }
 
 bool schedule_is_admin(const struct schedule *schedule, const struct fault *fault) {
-  return fault->kind == FAULT_COMMAND ||
+  return fault->kind == FAULT_COMMAND || fault->kind == FAULT_UPGRADE ||
          (schedule->has_member_commands && (fault->needs & CAPABILITY_BIT(CAN_MEMBERS)));
 }
 

@@ -14,6 +14,7 @@ const struct episode episodes[] = {
     {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300,
      .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2},
     {"named", "none", "none", 400, 1200, .follow_ups = FOLLOW_UPS_USUAL, .is_of_named = true},
+    {UPGRADE, "kill-primary,kill-one,partition-primary", UPGRADE, 500, 1000, .partner = UPGRADE, .length = 2},
     {"outage", "kill-all", "kill-majority", 700, 300},
     {"admin", "kill-primary,kill-one,partition-primary", ACTION, 500, 1500, .partner = ACTION, .length = 2},
     {"catch-up", POINTS("lagging"), "none", 300, 1500, .rate = FULL_RATE, .length = 3},

@@ -6,15 +6,14 @@
 #include "harness/common/document.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
-#include "nemesis/schedule/faults.h"
 
 struct finding_key finding_key_of(const json_t *violation) {
   struct finding_key key = {class_name(violation), .result = violation};
   const char *name;
   json_t *row;
   json_object_foreach(json_object_get(violation, "faults"), name, row) {
-    /* An action may fail because it has broken the node. */
-    if (document_integer(row, "installed", 0) > 0 || text_begins(text_of(name), text_of(ACTION)))
+    /* An operator's work may fail because it has broken the node. */
+    if (document_integer(row, "installed", 0) + document_integer(row, "failed", 0) > 0)
       key.kinds |= kinds_of_fault(name);
   }
   json_t *suspect = crash_points_suspect(violation, key.class.text);

@@ -10,7 +10,7 @@ enum { KILL = 1 << 1, POWER_LOSS = 1 << 2 };
 static const char *const names[] = {"stop",      "kill",      "power-loss", "pause",    "partition",
                                     "link",      "disk-slow", "disk-full",  "disk-rot", "disk",
                                     "clock",     "old-build", "membership", "snapshot", "resource",
-                                    "zookeeper", "store",     "command"};
+                                    "zookeeper", "store",     "command",    UPGRADE};
 static_assert(ARRAY_SIZE(names) + ACTIONS_MAX <= 32, "each kind has a bit");
 
 /* Each action of the system is a further kind. Returns NULL after the last one. */
@@ -41,6 +41,7 @@ unsigned kinds_of_fault(const char *fault) {
       [FAULT_PARTITION_STALLED] = {"partition", "pause"},
       [FAULT_LINK_FLAP] = {"link", "partition"},
       [FAULT_OLD_BUILD] = {"old-build", "stop"},
+      [FAULT_UPGRADE] = {UPGRADE, "stop"},
       [FAULT_DISK_SLOW] = {"disk-slow"},
       [FAULT_DISK_FULL] = {"disk-full"},
       [FAULT_DISK_QUOTA] = {"disk-full"},

@@ -161,6 +161,8 @@ void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
       words_add(&words, "membership");
     if (cluster->old_master || cluster->old.count > 0)
       words_add(&words, "old-build");
+    if (cluster->old.count > 0)
+      words_add(&words, UPGRADE);
   }
   if (!settings->nemesis_given && !settings->schedule)
     add_described(pool, settings, &words);

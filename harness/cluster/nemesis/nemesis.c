@@ -225,10 +225,11 @@ int nemesis_command(int argc, char **argv) {
     nemesis_by_hand_command(argc, argv);
     putchar('\n');
   }
-  struct nemesis_settings s = {.cluster = {CLUSTER_SETTINGS_DEFAULTS},
-                               .nemesis = {.families = "partition,pause,kill", .history = "nemesis.jsonl"},
-                               .seed = 1,
-                               .directory = "."};
+  struct nemesis_settings s = {
+      .cluster = {CLUSTER_SETTINGS_DEFAULTS},
+      .nemesis = {.families = "partition,pause,kill", .history = "nemesis.jsonl", .load_ns = 30 * NS_PER_S},
+      .seed = 1,
+      .directory = "."};
   const struct flag flags[] = {
       CLUSTER_FLAGS(&s.cluster),
       PACE_FLAGS(&s.paces, &s.nemesis.interval_ns, &s.nemesis.duration_ns),
@@ -238,6 +239,8 @@ int nemesis_command(int argc, char **argv) {
       {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",
        "lengthen faults on the primary up to this time while they cause no failover (default: never)", 0,
        86400e9},
+      {"upgrade-time", FLAG_DURATION, &s.nemesis.load_ns, "TIME",
+       "spread the steps of the fault upgrade over this time (default 30s)", 1e6, 9e18},
       {"nemesis", FLAG_STRING, &s.nemesis.families, "FAULTS",
        "comma-separated families, faults and mixes, or swarm or none (default "
        "partition,pause,kill)",

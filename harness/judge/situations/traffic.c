@@ -10,7 +10,7 @@
 enum { READS = 1, STORES = 2, REMOVES = 4, IS_PLAIN = 8 /* It stores unconditionally. */ };
 
 /* How a read relates to the write that it returned, as a bit set. */
-enum { OTHER_CLIENT = 1, OTHER_NODE = 2, BEFORE_RESTART = 4 };
+enum { OTHER_CLIENT = 1, OTHER_NODE = 2, BEFORE_RESTART = 4, BEFORE_UPGRADE = 8 };
 
 struct key_state {
   uint64_t hash;
@@ -42,8 +42,9 @@ struct pass {
   struct transaction transaction;
   size_t next_fault;
   int64_t start_ns;
-  int32_t last_reader;                       /* The node of the last read with data */
-  int64_t stopped_ns[CLUSTER_NODES_MAX + 1]; /* When the last completed restart of each node began, or 0 */
+  int64_t upgrade_began_ns, upgrade_ended_ns; /* 0 without an upgrade */
+  int32_t last_reader;                        /* The node of the last read with data */
+  int64_t stopped_ns[CLUSTER_NODES_MAX + 1];  /* When the last completed restart of each node began, or 0 */
   /* The current operation: */
   const struct operation *operation;
   int32_t node; /* 0 if it is unknown */
@@ -91,6 +92,9 @@ static unsigned relation_to(const struct pass *pass, const struct operation *wri
     relation |= OTHER_NODE;
   if (write->complete_time_ns < pass->stopped_ns[pass->node])
     relation |= BEFORE_RESTART;
+  if (write->complete_time_ns < pass->upgrade_began_ns &&
+      pass->operation->invoke_time_ns > pass->upgrade_ended_ns)
+    relation |= BEFORE_UPGRADE;
   return relation;
 }
 
@@ -120,6 +124,7 @@ static void take_read(struct pass *pass, const struct key_state *key, struct tex
   const bool has_data = returns_data(pass->operation, value);
   const unsigned relations = has_data && key->last_write ? relations_of_read(pass, key, value) : 0;
   traffic->restart_reads.count += (relations & BEFORE_RESTART) != 0;
+  traffic->old_reads += (relations & BEFORE_UPGRADE) != 0;
   if (pass->is_final) {
     traffic->final_data_reads += has_data;
     return;
@@ -145,7 +150,7 @@ static void take_write(struct pass *pass, struct key_state *key, bool is_plain, 
   assert(write && (key->last_write || !key->has_data));
   struct traffic *traffic = pass->traffic;
   const unsigned relation =
-      key->last_write ? relation_to(pass, key->last_write) & ~(unsigned)BEFORE_RESTART : 0;
+      key->last_write ? relation_to(pass, key->last_write) & (OTHER_CLIENT | OTHER_NODE) : 0;
   const bool is_second = is_plain && key->has_data && key->last_write != write;
   traffic->second_writes.chances += is_second;
   if (write->outcome != OUTCOME_OK) {
@@ -305,6 +310,10 @@ void traffic_count(const struct history *history, const struct timeline *timelin
   for (size_t i = 0; i < traffic->shapes.count; i++)
     pass.actions[i] = action_of(pass.model, &traffic->shapes, i);
   pass.start_ns = strength_start_ns(history, timeline);
+  for (const struct timeline_fault *step = NULL; (step = timeline_next_upgrade(timeline, step));) {
+    pass.upgrade_began_ns = pass.upgrade_began_ns ?: step->work_began_ns;
+    pass.upgrade_ended_ns = step->installed_ns;
+  }
   int64_t next_restart_ns = 0;
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];

@@ -41,6 +41,7 @@ struct traffic {
   int64_t final_data_reads;
   /* Reads, including final ones, of a write from before the node's last restart. Each restart is a chance. */
   struct occurrences restart_reads;
+  int64_t old_reads; /* Reads after the last step of an upgrade, of a write from before its first */
 };
 
 /* `traffic` must have its shapes, and be zero otherwise. */

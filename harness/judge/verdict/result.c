@@ -24,6 +24,8 @@ static json_t *faults_json(const struct timeline *timeline) {
     }
     const char *member = fault->skipped ? "skipped" : "installed";
     document_set(entry, member, document_integer(entry, member, 0) + 1);
+    if (fault->skipped && fault->work_began_ns != 0)
+      document_set(entry, "failed", document_integer(entry, "failed", 0) + 1);
     if (fault->healed_ns != 0 && !fault->skipped)
       document_set(entry, "healed", document_integer(entry, "healed", 0) + 1);
     if (fault->idle)

@@ -41,6 +41,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   words_add(words, "--nemesis=%s", resolved.nemesis);
   words_add(words, "--require=%s", resolved.nemesis_given ? resolved.nemesis : "none");
   words_add(words, "--seed=%" PRId64, resolved.seed);
+  words_add(words, "--upgrade-time=%" PRId64 "ns", resolved.time_ns);
   if (!resolved.fault_duration_given)
     words_add(words, "--await-failover=%" PRId64 "ns",
               system_scale_ns(cluster->system, FAILOVER_WAIT_MAX_NS));

@@ -403,6 +403,14 @@ bool timeline_fault_restarts(const struct timeline_fault *fault) {
           known->kind == FAULT_KILL_ROLLING || known->kind == FAULT_KILL_LOOP || fault_is_crash_point(known));
 }
 
+const struct timeline_fault *timeline_next_upgrade(const struct timeline *timeline,
+                                                   const struct timeline_fault *step) {
+  for (size_t i = step ? (size_t)(step - timeline->faults) + 1 : 0; i < timeline->fault_count; i++)
+    if (strcmp(timeline->faults[i].name, UPGRADE) == 0 && timeline->faults[i].work_began_ns != 0)
+      return &timeline->faults[i];
+  return NULL;
+}
+
 bool timeline_fault_cuts_power(const struct timeline_fault *fault) {
   const struct fault *known = catalogue_find(fault->name);
   return known && timeline_fault_counts(fault) &&

@@ -290,12 +290,20 @@ static int check_nodes(const struct facts *facts, const struct aim *aim, bool na
   return 0;
 }
 
+/* The names of a recorded upgrade rotate with the primary, so two of its steps may mean the same node. */
+static bool names_upgraded_node(const struct planned_fault *entry, const struct facts *facts) {
+  for (size_t i = 0; entry->fault->kind == FAULT_UPGRADE && entry->primary >= 0 && i < facts->nodes; i++)
+    if (entry->targets[i] && facts->upgrade[relabel(entry, facts, i)] == UPGRADE_DONE)
+      return true;
+  return false;
+}
+
 int planned_fault_aim(const struct planned_fault *entry, const struct facts *facts, struct aim *aim,
                       struct error *error) {
   struct facts adjusted = *facts;
   struct random random;
   bool targets[CLUSTER_NODES_MAX] = {false};
-  const bool has_targets = entry->whom != WHOM_DRAWN;
+  const bool has_targets = entry->whom != WHOM_DRAWN && !names_upgraded_node(entry, facts);
   random_seed(&random, entry->draw);
   adjusted.stepper[entry->log.node] |= entry->on.is_log;
   facts_set_role(&adjusted, entry->role[0] ? entry->role : NULL);

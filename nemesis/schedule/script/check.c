@@ -122,7 +122,9 @@ static int check_applicable(const json_t *object, const struct planned_fault *en
       {"strength", entry->strength == 0 || strength_sets(fault->kind, NULL),
        sample->number_count > 0 ? "use numbers" : "it has no parameter"},
       {"targets",
-       (!(fault->touches & TOUCHES_MEMBERS) && fault->kind != FAULT_COMMAND) || !has_several_targets(entry),
+       (!(fault->touches & TOUCHES_MEMBERS) && fault->kind != FAULT_COMMAND &&
+        fault->kind != FAULT_UPGRADE) ||
+           !has_several_targets(entry),
        "name only one node"},
       {"targets", !fault->ring || entry->has_links || entry->whom == WHOM_ALL,
        "a ring includes all nodes; use grudge for another shape"},

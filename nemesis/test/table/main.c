@@ -23,7 +23,7 @@ static const char *const capability_names[] = {
     [CAN_CLOCK] = "clock",       [CAN_LIMIT] = "resource",      [CAN_OLD_BUILD] = "old-build",
     [CAN_SNAPSHOT] = "snapshot", [CAN_TRANSFER] = "transfer",   [CAN_MEMBERS] = "members",
     [CAN_SPARE] = "spare",       [CAN_ZOOKEEPER] = "zookeeper", [CAN_STORE] = "store",
-    [CAN_PLACES] = "places",     [CAN_DEMOTE] = "demote"};
+    [CAN_PLACES] = "places",     [CAN_DEMOTE] = "demote",       [CAN_UPGRADE] = "upgrade"};
 static_assert(ARRAY_SIZE(capability_names) == CAPABILITIES, "every capability needs a name");
 static const char *const verdict_names[VERDICTS] = {"broke off", "holds", "FALLS SHORT", "lacking"};
 
