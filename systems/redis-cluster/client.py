@@ -15,6 +15,8 @@ HOME = f"{os.environ['HOST']}:{os.environ['PORT']}"
 SLOTS = 16384
 SHARDS = 3
 REDIRECTIONS_MAX = 4
+# The slots with which each shard begins. The last one never moves, so it identifies the shard.
+GROUPS = [range(SLOTS * index // SHARDS, SLOTS * (index + 1) // SHARDS) for index in range(SHARDS)]
 connections: dict[str, Connection] = {}
 
 
@@ -31,6 +33,11 @@ def members(node: str) -> list[list[str]]:
     return sorted(rows, key=lambda row: "myself" not in row[2])
 
 
+def slots_of(row: list[str]) -> list[range]:
+    bounds = [word.split("-") for word in row[8:] if not word.startswith("[")]
+    return [range(int(bound[0]), int(bound[-1]) + 1) for bound in bounds]
+
+
 def execute(node: str, operation: dict[str, Any]) -> dict[str, Any]:
     if operation["f"] in WRITES:
         connect(node).request(WRITES[operation["f"]], operation["key"], str(operation["value"]))
@@ -38,9 +45,10 @@ def execute(node: str, operation: dict[str, Any]) -> dict[str, Any]:
     if operation["f"] == "read":
         value = connect(node).request("GET", operation["key"])
         return {"type": "ok", "value": None if value is None else int(value)}
-    if operation["f"] == "primary":  # A group is a range of slots, and its term is the master's configuration epoch.
+    if operation["f"] == "primary":  # A group is a shard, and its term is the master's configuration epoch.
         own = members(node)[0]
-        return {"type": "ok", "value": {slots: int(own[6]) for slots in own[8:] if not slots.startswith("[")}}
+        led = [group for group in GROUPS if any(group[-1] in slots for slots in slots_of(own))]
+        return {"type": "ok", "value": {f"{group[0]}-{group[-1]}": int(own[6]) for group in led}}
     return {"type": "unsupported"}
 
 
@@ -76,9 +84,8 @@ def set_up(nodes: list[str]) -> bool:
     bus_port = members(nodes[0])[0][1].split("@")[1].split(",")[0]
     for index, node in enumerate(masters):
         if not members(node)[0][8:]:
-            first, end = (SLOTS * bound // len(masters) for bound in (index, index + 1))
             connect(node).request("CLUSTER", "SET-CONFIG-EPOCH", str(index + 1))
-            connect(node).request("CLUSTER", "ADDSLOTSRANGE", str(first), str(end - 1))
+            connect(node).request("CLUSTER", "ADDSLOTSRANGE", str(GROUPS[index][0]), str(GROUPS[index][-1]))
     for node in nodes[1:]:
         if len(members(node)) == 1:
             connect(node).request("CLUSTER", "MEET", host, port, bus_port)
@@ -98,5 +105,6 @@ if sys.argv[1:] == ["setup"]:
         sys.exit(0 if set_up(os.environ["NODES"].split()) else "the cluster has not formed yet")
     except (OSError, ServerError) as failure:
         sys.exit(f"the cluster has not formed yet: {failure}")
-for request in sys.stdin:
-    print(json.dumps(perform(json.loads(request))), flush=True)
+if __name__ == "__main__":
+    for request in sys.stdin:
+        print(json.dumps(perform(json.loads(request))), flush=True)
