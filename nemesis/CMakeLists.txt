@@ -73,6 +73,11 @@ add_executable(assay-link-bench link/bench.c)
 target_link_libraries(assay-link-bench PRIVATE nemesis-test)
 set_target_properties(assay-link-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 
+assay_test(nemesis-standing admin/test/standing_test.c LINK assay-nemesis)
+foreach(name actions members upgrade)
+  assay_script_test(admin-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/admin/test/${name}_test.sh LABELS e2e TIMEOUT 600)
+endforeach()
+
 assay_test(nemesis-places places/test/places_test.c LINK assay-nemesis)
 add_executable(assay-places-bench places/test/bench.c)
 target_link_libraries(assay-places-bench PRIVATE nemesis-test)

@@ -11,6 +11,7 @@ foreach(name consul dqlite etcd galera mongodb nats patroni rabbitmq ratis redis
   assay_script_test(systems-errors-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/real_errors_test.sh ${name} LABELS e2e TIMEOUT 1200)
 endforeach()
 assay_script_test(systems-zookeeper-levels COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/zookeeper_levels_test.sh LABELS e2e TIMEOUT 600)
+assay_script_test(systems-etcd-admin COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/etcd_admin_test.sh LABELS e2e TIMEOUT 600)
 assay_script_test(systems-redis-cluster COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/redis_cluster_test.sh LABELS e2e)
 assay_script_test(systems-postgresql COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/postgresql_test.sh LABELS e2e TIMEOUT 600)
 assay_script_test(systems-mariadb COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/mariadb_test.sh LABELS e2e TIMEOUT 900)

@@ -183,7 +183,8 @@ int local_wipe(struct cluster *cluster, size_t node, struct error *error) {
   char *data = path_join(cluster->nodes[node].directory, "data");
   const int status = cluster->nodes[node].worker ? wipe_master(data, error) : directory_clear(data, error);
   free(data);
-  return status;
+  /* A power loss must not bring the old data back. */
+  return status ?: local_disks_write_back_one(local_disks(cluster), node, error);
 }
 
 /* ---- Clocks ---- */

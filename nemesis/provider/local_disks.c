@@ -85,10 +85,14 @@ bool local_disks_total(struct local_disks *disks, size_t node, struct disk_count
   return disks->disks[node] && disk_read_counters(disks->disks[node], counters, NULL) == 0;
 }
 
+int local_disks_write_back_one(struct local_disks *disks, size_t node, struct error *error) {
+  return disks->disks[node] ? disk_write_back(disks->disks[node], error) : 0;
+}
+
 int local_disks_write_back(struct local_disks *disks, struct error *error) {
   int status = 0;
-  for (size_t i = 0; i < CLUSTER_NODES_MAX && disks->disks[i] && status == 0; i++)
-    status = disk_write_back(disks->disks[i], error);
+  for (size_t i = 0; i < CLUSTER_NODES_MAX && status == 0; i++)
+    status = local_disks_write_back_one(disks, i, error);
   return status;
 }
 

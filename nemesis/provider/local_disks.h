@@ -20,6 +20,7 @@ int local_disks_prepare(struct local_disks *disks, size_t node, struct process_o
 bool local_disks_total(struct local_disks *disks, size_t node, struct disk_counters *counters);
 /* Makes everything on the disks durable, if there are any. */
 int local_disks_write_back(struct local_disks *disks, struct error *error);
+int local_disks_write_back_one(struct local_disks *disks, size_t node, struct error *error);
 
 /* Members of struct provider_functions. */
 const char *local_disk_warning(const struct cluster *cluster);

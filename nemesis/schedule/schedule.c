@@ -360,17 +360,18 @@ void schedule_installed(struct schedule *schedule, size_t which, const struct ai
 
 void schedule_began(struct schedule *schedule, size_t which, const struct aim *aim,
                     const struct fault_observation *sight, int64_t now_ns) {
-  const struct present present = {.plan = *schedule_plan(schedule, which),
-                                  .aim = *aim,
-                                  .installed_ns = now_ns,
-                                  .heal_ns = NEVER,
-                                  .act_ns = now_ns,
-                                  .begins = true,
-                                  .began_ns = now_ns,
-                                  .sight = *sight,
-                                  .give_up_ns =
-                                      now_ns + INSTALL_TIMEOUT_NS +
-                                      (schedule_is_admin(schedule, aim->fault) ? schedule->command_ns : 0)};
+  const struct present present = {
+      .plan = *schedule_plan(schedule, which),
+      .aim = *aim,
+      .installed_ns = now_ns,
+      .heal_ns = NEVER,
+      .act_ns = now_ns,
+      .begins = true,
+      .began_ns = now_ns,
+      .sight = *sight,
+      .give_up_ns =
+          now_ns + INSTALL_TIMEOUT_NS +
+          (schedule_is_admin(schedule, schedule_plan(schedule, which)->fault) ? schedule->command_ns : 0)};
   add_present(schedule, which, &present, now_ns);
   extend_overlapped(schedule, schedule->present_count - 1, present.give_up_ns);
 }

@@ -292,3 +292,36 @@ Test(description, a_newly_shipped_system_does_not_hide_a_folder) {
     free(path);
   }
 }
+
+Test(description, an_operators_commands_are_checked) {
+  static const char *const refused[][2] = {
+      {"action Compact x", ":3: action takes a name"},
+      {"action compact", ":3: action takes a name"},
+      {"undo compact x", ":3: there is no action 'compact'"},
+      {"action a x\naction a y", ":4: duplicate action a"},
+      {"action a x\nundo a y\nundo a z", ":5: duplicate undo a"},
+      {"action a x\n  undo a y", ":4: "},
+      {"join j\nadd-member x", ":4: add-member and remove-member belong together"},
+      {"join j\nremove-member x", ":4: add-member and remove-member belong together"},
+      {"add-member x\nremove-member y", ":3: add-member needs join"}};
+  struct system_description *system;
+  struct error error = {0};
+  char text[200];
+  for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
+    snprintf(text, sizeof text, "start a\nclient b\n%s\n", refused[i][0]);
+    cr_expect_eq(read_text(text, &system, &error), ERR_BAD_INPUT, "%s", refused[i][0]);
+    cr_expect(strstr(error.message, refused[i][1]), "%s: %s", refused[i][0], error.message);
+  }
+  cr_assert_eq(
+      read_text(
+          "start a\n  action b\nclient c\ntime-scale 2\naction one = x\n  --y\naction two z\nundo one u\n",
+          &system, &error),
+      0, "%s", error.message);
+  cr_expect_str_eq(system->start, "a action b");
+  cr_assert_eq(system->action_count, 2);
+  cr_expect_str_eq(system->actions[0].command, "x --y");
+  cr_expect_str_eq(system->actions[0].undo, "u");
+  cr_expect_null(system->actions[1].undo);
+  cr_expect_eq(system->action_ns, 40 * NS_PER_S);
+  system_free(system);
+}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests that the failovers that Assay counts in Redis Cluster are those in its logs.
+# Tests that the failovers that Assay counts in Redis Cluster are those in its logs, and its actions.
 source "$(dirname "$0")/../../harness/test/e2e/lib.sh"
 setup_list=gallery needs namespaces redis-server
 
@@ -10,4 +10,10 @@ logged=$(cat "$store"/latest/nodes/*/log | grep -c 'Failover election won')
 counted=$(field "$result" 'situations[] | select(.name == "failover").count')
 [[ $logged -gt 0 && $counted == "$logged" ]] || fail "Redis logged $logged failovers, and Assay counted $counted"
 [ "$(field "$result" 'findings[] | select(.check == "leaders").status')" = held ] || fail "the terms did not hold: $result"
+
+# Each action is harmless by itself, but not during the other.
+run=("$assay" run --system redis-cluster --time 12s --rate 1000 --store "$store")
+expect 0 '' "${run[@]}" --nemesis action-reshard-primary
+expect 0 '' "${run[@]}" --nemesis action-failover-primary
+expect 1 '' "${run[@]}" --schedule "$(dirname "$0")/../../docs/found/redis-reshard.json"
 finish

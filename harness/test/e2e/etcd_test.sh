@@ -16,9 +16,9 @@ valid partition,pause,kill 3 partition
 if have fuse; then
   valid disk-power-loss-all,disk-slow-all 1 disk-power-loss-all
 fi
-# etcd supports neither clock nor snapshot faults, and only one membership fault.
+# etcd supports neither clock nor snapshot faults, and cannot demote a member.
 swarm=("$assay" run --system etcd --seed 61 --time 3s --final 200ms --store "$store")
-expect 0 'with [0-9]+ membership fault' "${swarm[@]}" --nemesis clock,snapshot,membership,swarm
+expect 0 'with [0-9]+ membership fault' "${swarm[@]}" --nemesis clock,snapshot,membership-demote,membership-transfer,swarm
 expect 2 'the cluster was not started' "${swarm[@]}" --nemesis snapshot,swarm
 expect 2 'do not get the time from the C library' "${swarm[@]}" --nemesis clock,swarm
 expect 0 'with [0-9]+ clock fault' "$assay" run --system examples/toy --nodes 1 --nemesis clock-jump-forward,swarm --time 3s \

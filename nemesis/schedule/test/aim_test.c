@@ -147,7 +147,7 @@ Test(catalogue, all_omits_the_faults_that_must_be_named) {
   for (size_t i = 0; i < count; i++)
     cr_assert(!faults[i]->named_only, "%s", faults[i]->description.name);
   const size_t usual = count;
-  catalogue_select("zookeeper,store,command,crash-point", faults, &count, NULL);
+  catalogue_select("zookeeper,store,command,crash-point,upgrade", faults, &count, NULL);
   cr_assert(count > 0 && usual + count == every, "%zu and %zu of %zu", usual, count, every);
 }
 
@@ -167,5 +167,32 @@ Test(catalogue, lists_select_by_name_and_family) {
     cr_assert(strstr(error.message, ", partition, pause, kill") &&
                   strstr(error.message, "assay nemesis list"),
               "%s", error.message);
+  }
+}
+
+Test(upgrade, takes_each_node_once_and_the_primary_last) {
+  for (uint64_t seed = 0; seed < SEEDS; seed++) {
+    const size_t nodes = 1 + seed % 5;
+    struct facts facts = {.nodes = nodes, .primary = (int)(seed / 5 % nodes), .old_primary = -1};
+    struct random random;
+    struct aim aim;
+    random_seed(&random, seed);
+    for (size_t i = 0; i < nodes; i++) {
+      facts.free[i] = true;
+      facts.upgrade[i] = UPGRADE_DUE;
+    }
+    cr_assert_eq(fault_aim(catalogue_find("old-build"), &facts, &random, &aim, NULL), ERR_UNAVAILABLE);
+    for (size_t left = nodes; left > 0; left--) {
+      cr_assert_eq(fault_aim(catalogue_find(UPGRADE), &facts, &random, &aim, NULL), 0);
+      const size_t node = (size_t)((bool *)memchr(aim.targets, true, nodes) - aim.targets);
+      cr_assert_eq(facts.upgrade[node], UPGRADE_DUE);
+      cr_assert_eq((int)node == facts.primary, left == 1);
+      aim.fault = catalogue_find("membership-wipe");
+      cr_assert_eq(aim_check_effect(&aim, &facts, NULL) != 0, left == 1);
+      facts.upgrade[node] = UPGRADE_DONE;
+      cr_assert_eq(fault_aim(catalogue_find("old-build"), &facts, &random, &aim, NULL), 0);
+      cr_assert_eq(facts.upgrade[(bool *)memchr(aim.targets, true, nodes) - aim.targets], UPGRADE_DONE);
+    }
+    cr_assert_eq(fault_aim(catalogue_find(UPGRADE), &facts, &random, &aim, NULL), ERR_UNAVAILABLE);
   }
 }

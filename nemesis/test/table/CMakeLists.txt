@@ -7,7 +7,7 @@ set_target_properties(assay-fault-table PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CM
 # The fault table and all programs that it runs.
 add_custom_target(fault-table DEPENDS assay-fault-table assay-echo-node assay-clock ${ASSAY_PROGRAMS})
 
-set(families partition pause kill lifecycle link clock disk snapshot resource membership zookeeper store crash-point)
+set(families partition pause kill lifecycle link clock disk snapshot resource membership zookeeper store crash-point upgrade)
 if(NOT ASSAY_TSAN)
   foreach(family ${families})
     if(family STREQUAL membership AND NOT ASSAY_HAS_MASTER)

@@ -121,6 +121,20 @@ static void measure_old(struct testbed *testbed, enum table_phase phase, struct 
             old, answer);
 }
 
+static void measure_upgrade(struct testbed *testbed, enum table_phase phase, struct table_row *row) {
+  size_t current = 0, answer, same;
+  bool aimed = true;
+  call(testbed, &answer, &same);
+  for (size_t i = 0; i < TESTBED_NODES; i++) {
+    current += !runs_old(testbed, i);
+    aimed = aimed && runs_old(testbed, i) != (phase != BEFORE && testbed_is_target(testbed, i));
+  }
+  if (phase == DURING)
+    row_expect(row, "1 runs the current program");
+  row_found(row, phase, aimed && answer == TESTBED_NODES && current == (phase != BEFORE),
+            "%zu current, %zu answer", current, answer);
+}
+
 #define WHO "responses and pids"
 
 static const struct proof proofs[] = {
@@ -130,5 +144,6 @@ static const struct proof proofs[] = {
     {"kill-rolling", WHO, NULL, measure_rolling, 0},
     {"kill-loop", WHO, NULL, measure_loop, 0},
     {"old-build", "/proc/PID/exe", NULL, measure_old, 0},
+    {"upgrade", "/proc/PID/exe", "\"for_ms\": 600000", measure_upgrade, 0},
 };
 const struct proof_table lifecycle_proofs = {proofs, ARRAY_SIZE(proofs)};

@@ -77,16 +77,20 @@ static bool wait_until(struct testbed *testbed, int64_t give_up_ns) {
   return true;
 }
 
-static void start_nodes(struct testbed *testbed) {
+static void note_answer(struct testbed *testbed, size_t node) {
   char reply[TESTBED_REPLY_SIZE];
+  testbed_must_ask(testbed, node, reply, "who");
+  nemesis_note_node(testbed->nemesis, node,
+                    &(struct node_facts){.known = true, .primary = node == TESTBED_PRIMARY, .term = 1});
+}
+
+static void start_nodes(struct testbed *testbed) {
   struct error error = {0};
   for (size_t i = 0; i < TESTBED_NODES; i++)
     CHECK(cluster_start(testbed->cluster, i, &error) == 0, "%s", error.message);
   for (size_t i = 0; i < TESTBED_NODES; i++) {
-    testbed_must_ask(testbed, i, reply, "who");
+    note_answer(testbed, i);
     testbed->pids[i] = cluster_node_pid(testbed->cluster, i);
-    nemesis_note_node(testbed->nemesis, i,
-                      &(struct node_facts){.known = true, .primary = i == TESTBED_PRIMARY, .term = 1});
   }
 }
 
@@ -199,6 +203,8 @@ static void on_stopped(void *context, int status, const struct error *error) {
 void testbed_close(struct testbed *testbed) {
   struct stopped stopped = {.testbed = testbed};
   const int64_t give_up_ns = time_monotonic_ns() + HEALED_WITHIN_MS * NS_PER_MS;
+  if (!cluster_lacks(testbed->cluster, CAN_UPGRADE)) /* One step is enough. */
+    nemesis_abandon_clocks(testbed->nemesis);
   nemesis_stop(testbed->nemesis, on_stopped, &stopped);
   while (!stopped.done)
     CHECK(wait_until(testbed, give_up_ns), "the nemesis does not stop");
@@ -217,8 +223,11 @@ void testbed_close(struct testbed *testbed) {
 static int await_progress(struct testbed *testbed, struct error *error) {
   const int64_t give_up_ns = time_monotonic_ns() + HEALED_WITHIN_MS * NS_PER_MS;
   int status;
-  while ((status = nemesis_progress(testbed->nemesis, testbed->fault, error)) > 0)
+  while ((status = nemesis_progress(testbed->nemesis, testbed->fault, error)) > 0) {
+    for (size_t i = 0; i < TESTBED_NODES && !cluster_lacks(testbed->cluster, CAN_UPGRADE); i++)
+      note_answer(testbed, i);
     CHECK(wait_until(testbed, give_up_ns), "the installation or the heal does not finish");
+  }
   return status;
 }
 

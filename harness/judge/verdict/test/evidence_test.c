@@ -62,6 +62,38 @@ Test(crashes, a_crash_loop_hides_no_later_class) {
   json_decref(timeline.notices);
 }
 
+Test(crashes, an_action_explains_only_a_shutdown) {
+  static const struct {
+    const char *reason;
+    int violations;
+  } cases[] = {{"exit status 0", 0},
+               {"signal 15 (Terminated)", 0},
+               {"exit status 137", 0},
+               {"exit status 1", 1},
+               {"signal 11 (Segmentation fault)", 1}};
+  const struct settings settings = {.live_within_ns = MS(5000), .cluster.system = system_own()};
+  struct timeline_fault action = {.name = "action-compact",
+                                  .family = ACTION,
+                                  .targets = "n2",
+                                  .work_began_ns = MS(4000),
+                                  .installed_ns = MS(5000),
+                                  .healed_ns = MS(7000)};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    const struct timeline timeline = {.faults = &action,
+                                      .fault_count = 1,
+                                      .node_count = 3,
+                                      .load_began_ns = MS(1000),
+                                      .notices = json_pack("[{s:b, s:s, s:s, s:I}]", "crash", true, "node",
+                                                           "n2", "reason", cases[i].reason, "time_ns",
+                                                           (json_int_t)MS(4100))};
+    json_t *crashes = crashes_find(&settings, &timeline, NULL);
+    cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), cases[i].violations, "%s",
+                 cases[i].reason);
+    json_decref(crashes);
+    json_decref(timeline.notices);
+  }
+}
+
 Test(evidence, a_fault_explains_a_crash_loop_until_recovery_is_confirmed) {
   const struct settings settings = {.live_within_ns = MS(5000), .cluster = {.system = system_own()}};
   struct timeline timeline = one_kill();
