@@ -1,6 +1,7 @@
 #include "systems/actions.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct system_action *find(struct system_description *system, struct text name) {
@@ -58,4 +59,11 @@ int actions_check_members(const struct description_source *source, int line,
         "add-member needs join%s%s: the command that runs an empty node, which must not form a cluster of its own",
         system->roles[0].name ? " in the role " : "", system->roles[0].name ?: "");
   return 0;
+}
+
+void actions_free(struct system_description *system) {
+  for (size_t i = 0; i < system->action_count; i++) {
+    free((char *)system->actions[i].command);
+    free((char *)system->actions[i].undo);
+  }
 }

@@ -13,4 +13,6 @@ int actions_take(const struct description_source *source, int line, struct syste
 int actions_check_members(const struct description_source *source, int line,
                           const struct system_description *system);
 
+void actions_free(struct system_description *system);
+
 #endif

@@ -648,10 +648,7 @@ void system_free(struct system_description *system) {
     for (size_t i = 0; i < ARRAY_SIZE(own); i++)
       free(own[i]);
   }
-  for (size_t i = 0; i < system->action_count; i++) {
-    free((char *)system->actions[i].command);
-    free((char *)system->actions[i].undo);
-  }
+  actions_free(system);
   words_free(&system->variables);
   words_free(&system->models);
   words_free(&system->needs);
