@@ -51,7 +51,7 @@ harness_sources(check/losses extent.c ledger.c lists.c losses.c paths.c)
 harness_sources(judge bounds.c class.c errors.c evidence.c recurrence.c statistics.c)
 harness_sources(judge/features features.c mounts.c violations.c)
 harness_sources(judge/places coverage.c suspects.c)
-harness_sources(judge/situations faults.c load.c rows.c situations.c traffic.c upgrade.c)
+harness_sources(judge/situations admin.c faults.c load.c rows.c situations.c traffic.c)
 harness_sources(judge/verdict crashes.c credentials.c effects.c files.c findings.c history.c judgement.c members.c mounts.c
   reader.c remarks.c requested.c result.c strength.c verdict.c)
 harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)

@@ -74,7 +74,7 @@ target_link_libraries(assay-link-bench PRIVATE nemesis-test)
 set_target_properties(assay-link-bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 
 assay_test(nemesis-standing admin/test/standing_test.c LINK assay-nemesis)
-foreach(name actions members upgrade)
+foreach(name actions members unrestored upgrade)
   assay_script_test(admin-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/admin/test/${name}_test.sh LABELS e2e TIMEOUT 600)
 endforeach()
 

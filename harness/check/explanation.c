@@ -57,7 +57,7 @@ static void append_fault(struct bytes *text, const struct explanation_context *c
     append(text, "again");
   else
     append(text, "%s%s", effect ? effect : "under ", effect ? "" : fault->name);
-  append_time(text, context, over ? " from " : " since ", fault->work_began_ns ?: fault->installed_ns);
+  append_time(text, context, over ? " from " : " since ", timeline_fault_began_ns(fault));
   if (over)
     append_time(text, context, " to ", fault->healed_ns);
   if (effect)
@@ -405,8 +405,7 @@ static void describe_last_fault(json_t *explanation, struct bytes *text,
       memmem(text->data, text->size, began, strlen(began)))
     return;
   append_targeted(text, ". The last fault was ", fault);
-  append_time(text, context, fault->healed_ns != 0 ? ", from " : ", since ",
-              fault->work_began_ns ?: fault->installed_ns);
+  append_time(text, context, fault->healed_ns != 0 ? ", from " : ", since ", timeline_fault_began_ns(fault));
   if (fault->healed_ns != 0)
     append_time(text, context, " to ", fault->healed_ns);
 }

@@ -339,6 +339,10 @@ static void warn_of_unused_flags(const struct settings *s, struct settings *give
        " fault-interval fault-duration ", "this run has no faults; see --inject"},
       {!s->schedule && s->paces.count == 0 && !strstr(s->nemesis, "command"), " inject ",
        "--nemesis does not list command"},
+      {!is_running && !s->schedule && s->paces.count == 0 && s->search_ns == 0 &&
+           !catalogue_is_swarm(s->nemesis) &&
+           !(fault_list_needs(s->nemesis, 0) & (CAPABILITY_BIT(CAN_OLD_BUILD) | CAPABILITY_BIT(CAN_UPGRADE))),
+       " old ", "--nemesis lists neither upgrade nor old-build"},
       {!is_running && s->cluster.provider != PROVIDER_NETNS, " pcap link ",
        "only the provider netns creates links"},
   };

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <sysexits.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/process/reap.h"
@@ -14,10 +15,12 @@
 
 struct job job_of_action(const struct system_description *system, const struct system_action *action,
                          bool undoes) {
-  static const char *const titles[2][2] = {{"--inject", "--heal"}, {"action ", "undo "}};
   const bool is_described = action->name[0] != '\0';
   struct job job = {.directory = is_described ? system->directory : NULL, .limit_ns = system->action_ns};
-  snprintf(job.title, sizeof job.title, "%s%s", titles[is_described][undoes], action->name);
+  if (is_described)
+    snprintf(job.title, sizeof job.title, "'%s %s'", undoes ? "undo" : "action", action->name);
+  else
+    snprintf(job.title, sizeof job.title, "%s", undoes ? "--heal" : "--inject");
   return job;
 }
 
@@ -38,8 +41,10 @@ int job_start(struct job *job, char *const *argv, struct error *error) {
   const struct spawn_options options = {argv, .directory = job->directory,
                                         .streams = {SPAWN_DEV_NULL, output, output},
                                         .group = SPAWN_NEW_SESSION, .closes_others = true};
+  char when[32];
+  strftime(when, sizeof when, "%FT%TZ", gmtime_r(&(time_t){time(NULL)}, &(struct tm){0}));
   if (log >= 0)
-    dprintf(log, "%s for %s\n", job->title, job->node);
+    dprintf(log, "%s for %s at %s\n", job->title, job->node, when);
   const int failure = spawn_program(&options, &job->pid);
   if (log >= 0)
     close(log);

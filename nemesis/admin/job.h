@@ -11,7 +11,7 @@
 
 struct job {
   /* The caller sets these. */
-  char title[48];        /* Names the command in messages, as in "undo reshard" */
+  char title[48];        /* Names the command in messages, as in "--heal" */
   const char *node;      /* The name of its target */
   const char *directory; /* Where it runs; NULL for the working directory */
   const char *run;       /* The directory of JOB_LOG */

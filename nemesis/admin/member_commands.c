@@ -61,7 +61,7 @@ static void start_command(struct member_commands *commands, struct roster_step s
 /* Some systems refuse to remove their leader. */
 static struct roster_step poll_command(struct member_commands *commands, const struct roster_nodes *nodes,
                                        struct error *why) {
-  const struct cluster *cluster = commands->cluster;
+  struct cluster *cluster = commands->cluster;
   const int status = job_poll(&commands->job, false, why);
   if (status == JOB_RUNS)
     return (struct roster_step){ROSTER_WAIT};
@@ -69,6 +69,7 @@ static struct roster_step poll_command(struct member_commands *commands, const s
   standings_end(&commands->standings, commands->step, status);
   commands->ended_ns = time_monotonic_ns();
   commands->has_failed = status != 0;
+  cluster->contact_turn = status != 0 ? cluster->contact_turn + 1 : 0;
   const bool should_yield =
       status != 0 && cluster->primary == (int)commands->step.node && cluster->system->can_transfer;
   for (size_t i = 0; should_yield && i < voters_of(cluster); i++)

@@ -150,6 +150,7 @@ struct cluster {
   size_t port_count;
   char *directory;                                /* The parent of nodes/ and logs/ */
   int primary;                                    /* As the nemesis knows it, or -1 */
+  size_t contact_turn;                            /* The changes of members that have failed in a row */
   struct system_action inject;                    /* From the options */
   struct command_state commands[1 + ACTIONS_MAX]; /* By `action` of struct fault */
   struct places *places;                          /* NULL without CAN_PLACES */

@@ -22,14 +22,19 @@ static void add_arguments(struct words *words, const struct cluster_node *node) 
   words_add_all(words, (const char *const *)cluster->extra.items);
 }
 
-/* Returns the primary, or else another running member, or else the node itself. */
+/* Returns the primary, or else the running member whose turn it is, or else the node itself. The node itself
+ * comes last in a round, because it may be about to leave. */
 static size_t contact_of(const struct cluster *cluster, size_t index) {
   if (cluster->primary >= 0 && cluster_node_serves(cluster, (size_t)cluster->primary))
     return (size_t)cluster->primary;
-  for (size_t i = 0; i < cluster_serving_nodes(cluster); i++)
-    if (i != index && cluster->nodes[i].state == NODE_RUNNING && cluster_node_serves(cluster, i))
-      return i;
-  return index;
+  size_t members[CLUSTER_NODES_MAX], count = 0;
+  for (size_t step = 1; step <= cluster->size; step++) {
+    const size_t i = (index + step) % cluster->size;
+    if ((i < cluster_serving_nodes(cluster) || i >= cluster->initial_members) &&
+        cluster->nodes[i].state == NODE_RUNNING && cluster_node_serves(cluster, i))
+      members[count++] = i;
+  }
+  return count > 0 ? members[cluster->contact_turn % count] : index;
 }
 
 /* Without `command`, returns the command line of the node itself. */

@@ -111,6 +111,8 @@ static size_t measure(struct cluster *cluster, const struct aim *aim,
                       struct aim_number evidence[AIM_NUMBERS_MAX]) {
   size_t voters = 0, standbys = 0;
   (void)aim;
+  if (cluster->system->add_member)
+    return 0; /* Its members are only inferred. */
   for (size_t i = 0; i < cluster_size(cluster); i++) {
     voters += membership_role(cluster->membership, i) == MEMBER_ROLE_VOTER;
     standbys += membership_role(cluster->membership, i) == MEMBER_ROLE_STANDBY;

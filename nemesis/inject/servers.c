@@ -77,6 +77,17 @@ void servers_note_load(struct servers *servers, struct cluster *cluster) {
   }
 }
 
+static bool has_data(const struct cluster_node *node) {
+  char *path = path_join(node->directory, "data");
+  DIR *directory = opendir(path);
+  int status = 0;
+  const bool is_empty = directory && !directory_next(directory, path, &status, NULL) && status == 0;
+  if (directory)
+    closedir(directory);
+  free(path);
+  return !is_empty;
+}
+
 /* ---- Clocks ---- */
 
 /* A helper may have a socket of its own, so the most specific one that the node has identifies its server. */
@@ -176,6 +187,8 @@ void servers_watch(struct servers *servers, struct cluster *cluster, const struc
       find_other_port(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_PROCESSES)
       servers->of[i].listener = find_listener(&servers->of[i], &cluster->nodes[i]);
+    if (aim->fault->kind == FAULT_WIPE)
+      servers->of[i].had_data = has_data(&cluster->nodes[i]);
     if (changes_build(aim->fault))
       servers->of[i].program = program_of(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_CLOCKS)
@@ -205,7 +218,9 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   }
   if (touches & TOUCHES_CLOCKS)
     count(present, "clocks_read", has_read_clock(server, node));
-  if ((touches & (TOUCHES_DISKS | TOUCHES_STORED)) && present->plan.fault->kind != FAULT_WIPE) {
+  if (present->plan.fault->kind == FAULT_WIPE) {
+    count(present, "disks_wiped", server->had_data);
+  } else if (touches & (TOUCHES_DISKS | TOUCHES_STORED)) {
     sample_disk(server, node);
     count(present, "disks_written", server->has_written);
     count(present, "disks_synced", server->has_synced);

@@ -17,6 +17,7 @@ struct servers {
     int64_t started_ns;
     struct disk_counters disk;
     bool has_written, has_synced; /* Under load */
+    bool had_data;                /* Before the last wipe */
   } of[CLUSTER_NODES_MAX];
 };
 

@@ -98,6 +98,8 @@ static const struct {
      "the server did not read the wrong clock; it may be a Go or static program, or have lost LD_PRELOAD"},
     {"disks_written", SOME,
      "the node wrote nothing to $DATA during the load; make it keep its state there, the only place that disk faults reach"},
+    {"disks_wiped", SOME,
+     "$DATA was already empty; make the node keep its state there, the only place that is wiped"},
     {"named_places_reached", SOME,
      "the node did not reach the place in time; compare it with crash_points in result.json, or raise for_ms"},
     {"places_reached", SOME, "the node changed no file in $DATA before the fault ended"},

@@ -70,7 +70,7 @@ struct episode_faults {
 /* A system may rely on a node that stays up. If it is reduced to one node, it therefore gets only the faults
  * that are allowed to hit all nodes. */
 static bool suits_one_node(const struct pool_fault *entry) {
-  return pool_is_usable(entry) && entry->fault->aim == aim_at_all;
+  return pool_is_usable(entry) && (entry->fault->aim == aim_at_all || entry->fault->kind == FAULT_UPGRADE);
 }
 
 /* Returns false if the episode is impossible. */

@@ -41,7 +41,7 @@ situation_counter count_faults, count_required_faults, count_failovers, count_fa
     count_restart_reads, count_follow_ups, count_disk_data, count_crash_places, count_compactions,
     count_torn_writes, count_torn_syncs, count_failed_sync_losses;
 
-/* upgrade.c */
-situation_counter count_upgrades, count_old_reads, count_mixed_writes;
+/* admin.c */
+situation_counter count_upgrades, count_old_reads, count_mixed_writes, count_rejoins, count_spare_leads;
 
 #endif

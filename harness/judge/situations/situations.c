@@ -50,6 +50,8 @@ static const struct situation {
     {"file-data", "files that were read back", count_file_data, FILE_DATA},
     {"old-read", "reads after an upgrade of data from before it", count_old_reads, FAULTS | DATA},
     {"mixed-write", "mixes of builds under which a write succeeded, out of all", count_mixed_writes, FAULTS},
+    {"rejoin", "upgraded or emptied nodes that took part again, out of all", count_rejoins, FAULTS},
+    {"spare-lead", "spare nodes that became the primary", count_spare_leads, FAULTS},
     {"second-write", "writes to a key that held data", count_second_writes, DATA | OBJECTS},
     {"removal", "successful operations that remove data", count_removals, FAULTS | DATA | CALLS},
     {"non-idempotent", "successful writes that would show if they were applied twice", count_non_idempotent,

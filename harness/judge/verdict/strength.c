@@ -21,9 +21,10 @@ static bool is_successful_write(const struct operation *operation) {
 static int32_t leader_at(const struct history *history, const struct timeline *timeline,
                          const struct timeline_fault *fault) {
   if (timeline->primary_count > 0)
-    return node_number_of(timeline_primary_at(timeline, fault->installed_ns));
+    return node_number_of(timeline_primary_at(timeline, timeline_fault_began_ns(fault)));
   int32_t leader = 0, writes = 0;
-  size_t i = COUNT_WHILE(k, history->count, history->operations[k].invoke_time_ns < fault->installed_ns);
+  size_t i =
+      COUNT_WHILE(k, history->count, history->operations[k].invoke_time_ns < timeline_fault_began_ns(fault));
   while (i-- > 0 && writes < LEADER_WRITES) {
     const struct operation *operation = &history->operations[i];
     if (!is_successful_write(operation))
@@ -63,7 +64,7 @@ static int64_t replacement_ns(const struct history *history, const struct timeli
   int32_t current = leader;
   for (size_t i = 0; i < timeline->primary_count; i++) {
     const struct timeline_primary *primary = &timeline->primaries[i];
-    if (primary->time_ns <= fault->installed_ns)
+    if (primary->time_ns <= timeline_fault_began_ns(fault))
       continue;
     if (primary->time_ns > end_ns && current > 0)
       break;
@@ -71,7 +72,8 @@ static int64_t replacement_ns(const struct history *history, const struct timeli
     if (current > 0 && current != leader)
       return primary->time_ns;
   }
-  size_t i = COUNT_WHILE(k, history->count, history->operations[k].invoke_time_ns < fault->installed_ns);
+  size_t i =
+      COUNT_WHILE(k, history->count, history->operations[k].invoke_time_ns < timeline_fault_began_ns(fault));
   for (; timeline->primary_count == 0 && i < history->count; i++) {
     const struct operation *write = &history->operations[i];
     if (write->node > 0 && (write->node != leader || write->invoke_time_ns > end_ns) &&
@@ -195,7 +197,7 @@ static void measure_groups(const struct history *history, const struct timeline 
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const unsigned leaders =
-        timeline_fault_counts(fault) ? groups_leaders_at(timeline, fault->installed_ns) : 0;
+        timeline_fault_counts(fault) ? groups_leaders_at(timeline, timeline_fault_began_ns(fault)) : 0;
     bool is_hit = false, is_removed = false;
     for (int32_t node = 1; leaders >> node != 0; node++) {
       is_hit |= (leaders >> node & 1) && hits(timeline, fault, node);
@@ -230,7 +232,8 @@ static bool has_several_writers(const struct history *history, const struct time
   int32_t last = 0;
   size_t changes = 0;
   for (size_t i = 0;
-       first && i < history->count && history->operations[i].invoke_time_ns < first->installed_ns; i++)
+       first && i < history->count && history->operations[i].invoke_time_ns < timeline_fault_began_ns(first);
+       i++)
     if (is_successful_write(&history->operations[i])) {
       changes += history->operations[i].node != last;
       last = history->operations[i].node;
@@ -243,12 +246,13 @@ static bool has_refusing_node(const struct history *history, const struct timeli
   const struct timeline_fault *first = timeline_next_fault(timeline, INT64_MIN);
   int32_t writer = 0;
   for (size_t i = 0;
-       first && i < history->count && history->operations[i].invoke_time_ns < first->installed_ns; i++) {
+       first && i < history->count && history->operations[i].invoke_time_ns < timeline_fault_began_ns(first);
+       i++) {
     const struct operation *at = &history->operations[i];
     if (is_successful_write(at))
       writer = at->node;
     else if (writer > 0 && at->node != writer && at->process >= 0 && at->outcome != OUTCOME_OK &&
-             at->complete_time_ns < first->installed_ns && workload_is_recorded_write(at))
+             at->complete_time_ns < timeline_fault_began_ns(first) && workload_is_recorded_write(at))
       return true;
   }
   return false;

@@ -51,7 +51,7 @@ static json_t *list_faults(const struct timeline *timeline, const struct time_ax
     const struct timeline_fault *fault = &timeline->faults[i];
     if (fault->skipped)
       continue;
-    json_t *period = add_period(list, axis, fault->work_began_ns ?: fault->installed_ns, fault->healed_ns),
+    json_t *period = add_period(list, axis, timeline_fault_began_ns(fault), fault->healed_ns),
            *hits = json_array();
     set_text(period, "name", fault->name);
     set_text(period, "family", fault->family);

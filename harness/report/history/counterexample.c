@@ -130,8 +130,7 @@ static void append_faults(struct bytes *page, const struct counterexample_view *
       continue;
     snprintf(text, sizeof text, "%s %s", fault->name, fault->targets);
     snprintf(class, sizeof class, "fault %s", fault->family);
-    append_circumstance(page, view, class, text, fault->work_began_ns ?: fault->installed_ns,
-                        fault->healed_ns);
+    append_circumstance(page, view, class, text, timeline_fault_began_ns(fault), fault->healed_ns);
   }
 }
 

@@ -40,7 +40,7 @@ static bool share_term(const struct timeline *timeline, const struct timeline_le
 static bool are_steady(const struct timeline *timeline, const struct timeline_leadership *earlier,
                        const struct timeline_leadership *later) {
   const struct timeline_fault *first = timeline_next_fault(timeline, INT64_MIN);
-  const int64_t at_ns = first ? first->installed_ns : timeline->load_began_ns + NS_PER_S;
+  const int64_t at_ns = first ? timeline_fault_began_ns(first) : timeline->load_began_ns + NS_PER_S;
   const bool precede = later->from_ns < at_ns && lasts_until(earlier, at_ns) && lasts_until(later, at_ns);
   return overlap(timeline, earlier, later) &&
          (precede || !(json_object_get(timeline->standbys, earlier->node) ||

@@ -332,8 +332,7 @@ static void derive(struct timeline *timeline) {
 }
 
 bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, int64_t to_ns) {
-  return (!fault->skipped || fault->work_began_ns != 0) &&
-         (fault->work_began_ns ?: fault->installed_ns) <= to_ns &&
+  return (!fault->skipped || fault->work_began_ns != 0) && timeline_fault_began_ns(fault) <= to_ns &&
          (fault->healed_ns == 0 || fault->healed_ns >= from_ns);
 }
 

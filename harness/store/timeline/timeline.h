@@ -182,6 +182,11 @@ bool timeline_fault_was_on(const struct timeline_fault *fault, int64_t from_ns, 
 /* Returns true for a kill, a stop or a power loss. */
 bool timeline_fault_restarts(const struct timeline_fault *fault);
 
+/* Returns when the fault may first have affected the system. */
+static inline int64_t timeline_fault_began_ns(const struct timeline_fault *fault) {
+  return fault->work_began_ns ?: fault->installed_ns;
+}
+
 /* Returns the step of an upgrade after `step`, or the first if that is NULL. A step that failed is one too.
  */
 const struct timeline_fault *timeline_next_upgrade(const struct timeline *timeline,

@@ -2,7 +2,6 @@
 # Tests the actions of a description, and --inject on nodes that Assay starts.
 source "$(dirname "$0")/lib.sh"
 export DONE=$scratch/done
-entry() { echo "{\"fault\": \"$1\", \"at_ms\": $2, \"for_ms\": 300, \"targets\": [\"n2\"]}"; }
 expect_done() { [ "$(paste -sd, "$DONE")" = "$1" ] || fail "the commands did '$(paste -sd, "$DONE")', not '$1'"; rm -f "$DONE"; }
 
 describe "shared-directory yes" "action-time 1s" \

@@ -26,6 +26,7 @@ BUILD=broken expect 1 'cannot restart' upgrade --old BUILD=old --live-within 3s
 expect 3 '' upgrade --old BUILD=broken
 expect 2 'same program' upgrade --old BUILT=/opt/old
 expect 2 'no old build' upgrade
+expect 0 'warning: --old does not apply' run --nemesis none --old BUILD=old
 
 expect_nothing_left "after the runs"
 finish

@@ -1,6 +1,7 @@
 """toy.py serve|join BUILD | client | add | remove: registers whose nodes share one journal and one list of members.
 
 The build `old` calls a record's value "val", and `new` calls it "value". `forgetful` reads only the new name.
+With LEADER=n1, the other nodes refuse requests and removals.
 """
 
 import contextlib
@@ -32,12 +33,12 @@ def serve(joins, build):
     identity, initial = (Path(os.environ["DATA"], name) for name in ("identity", "initial"))
     if build == "broken":
         sys.exit("unknown format")
-    if not joins:
+    if not joins and not initial.exists():
         MEMBERSHIP.touch()
         initial.touch()
-    elif initial.exists():
+    elif joins and initial.exists():
         print("PANIC: an emptied node has its old data", flush=True)
-    elif not identity.exists() and MEMBERSHIP.exists() and MEMBERSHIP.read_text() != "added":
+    elif joins and not identity.exists() and MEMBERSHIP.exists() and MEMBERSHIP.read_text() != "added":
         print("PANIC: a member has lost its data", flush=True)
     identity.touch()
     data = {}
@@ -50,6 +51,7 @@ def serve(joins, build):
                 if not MEMBERSHIP.exists():
                     sys.exit("this node is not a member")
                 is_stuck = os.environ.get("NEEDS_ALL") and len(list(SHARED.glob("member-*"))) < 3
+                is_stuck = is_stuck or NAME != os.environ.get("LEADER", NAME)
                 peer.sendall(json.dumps({"type": "fail"} if is_stuck else perform(request, journal, data, build)).encode())
 
 
@@ -62,12 +64,17 @@ def send(line):
     return {"type": outcome}
 
 
+def print_members():
+    print(*sorted(path.name for path in SHARED.glob("member-*")))
+
+
 def remove():
     """REMOVAL selects what goes wrong: it is `refused`, its first answer is `lost`, or it is `unconfirmed` forever."""
     trouble, was_member = os.environ.get("REMOVAL"), MEMBERSHIP.exists()
-    if trouble == "refused":
+    if trouble == "refused" or os.environ["PRIMARY"] != os.environ["NODES"].split()[0] and "LEADER" in os.environ:
         sys.exit(os.EX_TEMPFAIL)
     MEMBERSHIP.unlink(missing_ok=True)
+    print_members()
     sys.exit(trouble == "unconfirmed" or (trouble == "lost" and was_member))
 
 
@@ -76,6 +83,7 @@ if sys.argv[1] == "client":
         print(json.dumps(send(text)), flush=True)
 elif sys.argv[1] == "add":
     MEMBERSHIP.write_text("added")
+    print_members()
 elif sys.argv[1] == "remove":
     remove()
 else:
