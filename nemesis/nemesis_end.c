@@ -10,6 +10,7 @@
 #include "nemesis/nemesis_internal.h"
 
 #define STOP_POLL_MS 20
+#define REVIVE_NS NS_PER_S /* A node that exits at once must not keep the machine busy. */
 /* Generous, because a rejoining node must receive all data, and a heal may have to wait for an election. */
 #define STOP_TIMEOUT_NS (45 * NS_PER_S)
 #define CLOCK_TOLERANCE_NS NS_PER_S
@@ -132,7 +133,10 @@ static void on_stop(uv_timer_t *timer) {
   struct nemesis *nemesis = CONTAINER_OF(timer, struct nemesis, timer);
   struct error error = {0}, members = {0};
   heal_all(nemesis);
-  nemesis_restart_dead(nemesis, NULL);
+  if (time_monotonic_ns() >= nemesis->revived_ns + REVIVE_NS) {
+    nemesis->revived_ns = time_monotonic_ns();
+    nemesis_restart_dead(nemesis, NULL);
+  }
   const int goes_on = restore_members(nemesis, &members);
   /* The nodes of a cluster that is about to end need not join it again. */
   const bool abandons = nemesis->abandons_clocks && nemesis->schedule.has_member_commands &&

@@ -40,6 +40,7 @@ struct nemesis {
   uint64_t failed_number;
   struct error failed;
   int64_t progress_ns;           /* The time from which nemesis_stop_limit_ns() counts */
+  int64_t revived_ns;            /* When nemesis_stop() last restarted the dead nodes */
   struct history_writer *writer; /* NULL after a write error, which also stops the planning of faults. */
   void (*event)(void *context, const char *json);
   void *event_context;

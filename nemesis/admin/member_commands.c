@@ -30,6 +30,7 @@ static int start_node(struct member_commands *commands, struct roster *roster, s
       return status;
     roster->wiped[index] = false;
     *standing = STANDING_JOINING;
+    commands->emptied_ns = time_monotonic_ns();
   }
   cluster->nodes[index].off = false;
   return cluster_start(cluster, index, error);
@@ -41,9 +42,9 @@ static void start_command(struct member_commands *commands, struct roster_step s
   const struct cluster_node *node = &cluster->nodes[step.node];
   const bool adds = step.action == ROSTER_ADD;
   const int64_t now_ns = time_monotonic_ns();
-  if (commands->has_failed ? now_ns < commands->ended_ns + RETRY_NS
-                           : adds && now_ns < node->started_ns + JOIN_LEAD_NS &&
-                                 node->state == NODE_RUNNING && !is_back(cluster, step.node))
+  const bool is_starting = now_ns < commands->emptied_ns + JOIN_LEAD_NS && node->state == NODE_RUNNING;
+  if ((commands->has_failed && now_ns < commands->ended_ns + RETRY_NS) ||
+      (adds && is_starting && !is_back(cluster, step.node)))
     return;
   if (system->reports_primary &&
       (cluster->primary < 0 || cluster->nodes[cluster->primary].state != NODE_RUNNING)) {

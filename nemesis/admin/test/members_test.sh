@@ -14,6 +14,8 @@ if have fuse; then
   loss='{"fault": "disk-power-loss-one", "at_ms": 3000, "for_ms": 100, "targets": ["n2"], "numbers": {"keeps": 0}}'
   expect 0 '' under "$(entry membership-wipe 300 n2), $loss" --synced-start --time 9s
 fi
+EXITS_EARLY=yes expect 0 '' under '{"fault": "membership-remove-one", "at_ms": 300}' # It is healed after the load.
+[ "$(grep -c 'not been added' "$latest"/nodes/*/log | awk -F: '{ sum += $2 } END { print sum }')" -lt 10 ] || fail "a node was restarted in a loop"
 LEADER=n1 expect 2 '' under "$(entry membership-wipe 300 n2)" --require rejoin
 holds 'count("fault") == 1 and count("rejoin") == 0'
 REMOVAL=refused expect 2 '' under "$(entry membership-wipe 300 n2)"

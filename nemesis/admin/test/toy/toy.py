@@ -40,6 +40,8 @@ def serve(joins, build):
         print("PANIC: an emptied node has its old data", flush=True)
     elif joins and not identity.exists() and MEMBERSHIP.exists() and MEMBERSHIP.read_text() != "added":
         print("PANIC: a member has lost its data", flush=True)
+    if joins and "EXITS_EARLY" in os.environ and not MEMBERSHIP.exists():
+        sys.exit("this node has not been added")
     identity.touch()
     data = {}
     (SHARED / "journal").touch()
