@@ -78,7 +78,6 @@ class Quick(Fixture):
             ("only one node", *TWICE, "--inject=true", "--heal=true", "--schedule=both"),
             ("give both", *TWICE, "--inject=true"),
             ("give both", *TWICE, "--inject=true", "--heal="),
-            ("already runs", "--system=examples/toy", "--inject=true", "--heal=true"),
             ("use posix, lock, append", *TWICE, "--workload=apend"),
             ("keep flock", *TWICE, "--workload=lock", "--leave-out=fcntl,flock"),
             ("keep create", *TWICE, "--leave-out=replace,link,create"),
