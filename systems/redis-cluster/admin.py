@@ -1,12 +1,13 @@
-"""Moves slots from the target's shard to the next one, or fails that shard over. The steps are those of Redis's manual."""
+"""Moves half of the slots of the target's shard to the next one, or fails that shard over. The steps are those of Redis's manual."""
 
 import sys
 import time
+from typing import Any
 
 from client import GROUPS, HOME, connect, members, slots_of
 from single import ServerError
 
-SLOTS_MOVED = 1000
+BATCH = 200
 FAILOVER_SECONDS = 6
 
 
@@ -26,13 +27,19 @@ def masters() -> list[list[str]]:
     return found[names.index(name) :] + found[: names.index(name)]
 
 
-def set_slots(node: list[str], slots: list[int], state: str, other: list[str]) -> None:
-    """Uses a transaction, because the node otherwise syncs its configuration for each slot."""
+def request_all(node: list[str], requests: list[list[str]]) -> list[Any]:
+    """Sends batches, because a node under load syncs its files between two round trips. No word may contain a blank."""
     connection = connect(address(node))
-    connection.request("MULTI")
-    for slot in slots:
-        connection.request("CLUSTER", "SETSLOT", str(slot), state, other[0])
-    connection.request("EXEC")
+    responses = []
+    for first in range(0, len(requests), BATCH):
+        batch = requests[first : first + BATCH]
+        connection.socket.sendall("".join(" ".join(words) + "\r\n" for words in batch).encode())
+        responses += [connection.receive() for _ in batch]
+    return responses
+
+
+def set_slots(node: list[str], slots: list[int], state: str, other: list[str]) -> None:
+    request_all(node, [["CLUSTER", "SETSLOT", str(slot), state, other[0]] for slot in slots])
 
 
 def open_slots(slots: list[int], source: list[str], destination: list[str]) -> None:
@@ -46,7 +53,7 @@ def begin() -> None:
     movable = [slot for slots in slots_of(source) for slot in slots if slot not in kept]
     if not movable:
         sys.exit("the shard has no slot to spare")
-    open_slots(movable[:SLOTS_MOVED], source, destination)
+    open_slots(movable[: (len(movable) + 1) // 2], source, destination)
 
 
 def finish() -> None:
@@ -57,10 +64,9 @@ def finish() -> None:
     pending = [slot for slot in opened if slot not in taken]
     set_slots(destination, pending, "NODE", source)  # While it imports a slot, a node ignores who takes it over.
     open_slots(pending, source, destination)
-    giver = connect(address(source))
-    for slot in pending:
-        while keys := giver.request("CLUSTER", "GETKEYSINSLOT", str(slot), "100"):
-            giver.request("MIGRATE", *address(destination).rsplit(":", 1), "", "0", "2000", "REPLACE", "KEYS", *keys)
+    migrate = ["MIGRATE", *address(destination).rsplit(":", 1), '""', "0", "2000", "REPLACE", "KEYS"]
+    while any(found := request_all(source, [["CLUSTER", "GETKEYSINSLOT", str(slot), "100"] for slot in pending])):
+        request_all(source, [migrate + keys for keys in found if keys])
     for node in (destination, source):
         set_slots(node, opened, "NODE", destination)
 

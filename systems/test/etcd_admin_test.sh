@@ -21,5 +21,8 @@ changes=$(field "$result" 'situations[] | select(.name == "fault:membership").co
 command -v micromamba >/dev/null || skip "micromamba is not installed" "install it from conda-forge"
 micromamba create -y -q -p "$scratch/old" -c conda-forge etcd=3.4.16 || fail "cannot install etcd 3.4.16"
 valid --nemesis upgrade,kill,partition --time 40s --old ETCD="$scratch/old/bin/etcd"
-[ "$(logged 'etcd.version[": ]+[0-9.]+' sort -u)" -eq 2 ] || fail "the logs do not show two versions"
+for log in "$store"/latest/nodes/n?/log; do
+  versions=$(grep -oiE 'etcd.version[": ]+3[.][0-9]+[.][0-9]+' "$log" | grep -oE '[0-9.]+$' | uniq | paste -sd' ')
+  [ "$versions" = "3.4.16 $(etcd --version | sed -n 's/^etcd Version: //p')" ] || fail "$log shows the versions $versions"
+done
 finish

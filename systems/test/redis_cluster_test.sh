@@ -12,7 +12,7 @@ counted=$(field "$result" 'situations[] | select(.name == "failover").count')
 [ "$(field "$result" 'findings[] | select(.check == "leaders").status')" = held ] || fail "the terms did not hold: $result"
 
 # Each action is harmless by itself, but not during the other.
-run=("$assay" run --system redis-cluster --time 12s --rate 1000 --store "$store")
+run=("$assay" run --system redis-cluster --time 20s --rate 2000 --store "$store")
 expect 0 '' "${run[@]}" --nemesis action-reshard-primary
 expect 0 '' "${run[@]}" --nemesis action-failover-primary
 expect 1 '' "${run[@]}" --schedule "$(dirname "$0")/../../docs/found/redis-reshard.json"
