@@ -1,4 +1,4 @@
-"""Moves half of the slots of the target's shard to the next one, or fails that shard over. The steps are those of Redis's manual."""
+"""Moves half of the slots of the target's shard to the next one, as Redis's manual describes, or fails that shard over."""
 
 import sys
 import time
