@@ -80,11 +80,9 @@ static int skip(struct nemesis *nemesis, size_t which, const struct aim *aim, bo
     json_decref(value);
     return (int)reason->code;
   }
-  json_object_set_new(value, "reason", nemesis_error_json(reason));
   if (reason->code == ERR_UNSUPPORTED)
     json_object_set_new(value, "lacking", json_true());
-  nemesis_write_history(nemesis, false, "skip", value, now_ns);
-  nemesis_emit_fault(nemesis, "skipped", value, now_ns);
+  nemesis_report_skip(nemesis, value, reason, now_ns);
   return (int)reason->code;
 }
 

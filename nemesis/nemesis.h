@@ -374,7 +374,7 @@ struct nemesis;
  *
  * Schedule entries that are still pending when fault injection ends are reported as skipped.
  *
- * {"event": "unrestored", "reason": …} says that the user's commands have not brought back the initial
+ * {"event": "unrestored", "reason": …} reports that the user's commands have not brought back the initial
  * members.
  *
  * {"event": "node", "node": "n2", "state": …, "reason": "signal 6 (Aborted)"} reports a node's state: "died",

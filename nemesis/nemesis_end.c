@@ -166,9 +166,7 @@ static void report_missed(struct nemesis *nemesis) {
     struct error why = {0};
     script_explain_missed(script, entry, now_ns, &why);
     json_t *value = nemesis_fault_json(nemesis, schedule_plan(&nemesis->schedule, i), NULL);
-    json_object_set_new(value, "reason", nemesis_error_json(&why));
-    nemesis_write_history(nemesis, false, "skip", value, now_ns);
-    nemesis_emit_fault(nemesis, "skipped", value, now_ns);
+    nemesis_report_skip(nemesis, value, &why, now_ns);
     entry->done = true;
   }
 }

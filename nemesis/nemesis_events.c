@@ -92,6 +92,13 @@ void nemesis_emit_fault(struct nemesis *nemesis, const char *phase, json_t *valu
   emit(nemesis, event, time_ns);
 }
 
+void nemesis_report_skip(struct nemesis *nemesis, json_t *value, const struct error *reason,
+                         int64_t time_ns) {
+  json_object_set_new(value, "reason", nemesis_error_json(reason));
+  nemesis_write_history(nemesis, false, "skip", value, time_ns);
+  nemesis_emit_fault(nemesis, "skipped", value, time_ns);
+}
+
 static void add_unavailable(const struct nemesis *nemesis, const char *list, uint64_t seed, json_t *reasons) {
   const struct fault_description *faults[FAULTS_MAX];
   const size_t count = fault_list_select(list, seed, faults);

@@ -31,7 +31,7 @@ struct nemesis {
   int64_t answered_ns[CLUSTER_NODES_MAX]; /* When each node last reported its role */
   struct servers servers;
   struct {
-    size_t entry; /* The entry of the script that each step uses anew */
+    size_t entry; /* The script entry that all steps reuse */
     int64_t share_ns, due_ns;
     bool has_failed;
   } upgrade;
@@ -124,6 +124,9 @@ void nemesis_write_history(struct nemesis *nemesis, bool start, const char *f, c
 
 /* Emits a "fault" event. Takes ownership of `value`. */
 void nemesis_emit_fault(struct nemesis *nemesis, const char *phase, json_t *value, int64_t time_ns);
+
+/* Writes a skipped fault to the history and emits it. Takes ownership of `value`. */
+void nemesis_report_skip(struct nemesis *nemesis, json_t *value, const struct error *reason, int64_t time_ns);
 
 /* Emits {"event": "unavailable", "faults": {FAULT: reason}} if the list or the paces of `options` select
  * faults that the cluster does not support. */

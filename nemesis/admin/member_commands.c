@@ -43,7 +43,7 @@ static void start_command(struct member_commands *commands, struct roster_step s
   const bool adds = step.action == ROSTER_ADD;
   const int64_t now_ns = time_monotonic_ns();
   const bool is_starting = now_ns < commands->emptied_ns + JOIN_LEAD_NS && node->state == NODE_RUNNING;
-  if ((commands->has_failed && now_ns < commands->ended_ns + RETRY_NS) ||
+  if ((cluster->contact_turn > 0 && now_ns < commands->ended_ns + RETRY_NS) ||
       (adds && is_starting && !is_back(cluster, step.node)))
     return;
   if (system->reports_primary &&
@@ -69,7 +69,6 @@ static struct roster_step poll_command(struct member_commands *commands, const s
   log_info("%s for %s: %s", commands->job.title, commands->job.node, status == 0 ? "done" : why->message);
   standings_end(&commands->standings, commands->step, status);
   commands->ended_ns = time_monotonic_ns();
-  commands->has_failed = status != 0;
   cluster->contact_turn = status != 0 ? cluster->contact_turn + 1 : 0;
   const bool should_yield =
       status != 0 && cluster->primary == (int)commands->step.node && cluster->system->can_transfer;

@@ -12,8 +12,7 @@ struct member_commands {
   struct job job;
   struct roster_step step; /* That of the last job */
   int64_t ended_ns;        /* When that job ended */
-  bool has_failed;
-  int64_t emptied_ns; /* When a node was last emptied and started */
+  int64_t emptied_ns;      /* When a node was last emptied and started */
 };
 
 void member_commands_init(struct member_commands *commands, struct cluster *cluster);

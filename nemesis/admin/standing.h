@@ -1,4 +1,4 @@
-/* standing.h: chooses the next change of members for a system that cannot be asked who they are. Assay knows
+/* standing.h: chooses the next change of members for a system that cannot report them. Assay knows
  * only how its commands ended, and one that failed may still have had its effect. Does no I/O.
  *
  *   IN ──▶ LEAVING ──removed──▶ OUT ──stopped, removed again──▶ GONE

@@ -1,11 +1,11 @@
 /* upgrade.c: paces a rolling upgrade. It gives each mix of builds an equal share of the load, and upgrades
- * the rest before the final read. Like an operator, it takes the next node only while there is no fault and
+ * the rest before the final read. It takes the next node only while there is no fault and
  * all nodes run, and it halts after a step that fails. */
 #include "nemesis/nemesis_internal.h"
 
 /* These are multiplied by the system's `time-scale`. */
-#define REST_NS NS_PER_S            /* The least time that a node has to catch up */
-#define PATIENCE_NS (35 * NS_PER_S) /* After the load; it outlasts the wait in nemesis_is_served(). */
+#define REST_NS NS_PER_S                     /* The least time that a node has to catch up */
+#define LATE_STEP_TIMEOUT_NS (35 * NS_PER_S) /* Longer than the wait in nemesis_is_served() */
 
 static bool is_pending(const struct cluster *cluster) {
   for (size_t i = 0; i < cluster->size; i++)
@@ -42,7 +42,7 @@ static size_t renew_entry(struct nemesis *nemesis) {
   return nemesis->upgrade.entry;
 }
 
-static bool is_calm(const struct nemesis *nemesis, int64_t now_ns) {
+static bool is_ready_for_step(const struct nemesis *nemesis, int64_t now_ns) {
   const struct cluster *cluster = nemesis->cluster;
   for (size_t i = 0; i < cluster->initial_members; i++)
     if (cluster->nodes[i].state != NODE_RUNNING ||
@@ -60,7 +60,7 @@ void upgrade_turn(struct nemesis *nemesis) {
   const int64_t now_ns = time_monotonic_ns(), share_ns = nemesis->upgrade.share_ns;
   if (!is_pending(nemesis->cluster) || nemesis->upgrade.has_failed || !nemesis->writer)
     nemesis->upgrade.due_ns = NEVER;
-  if (now_ns < nemesis->upgrade.due_ns || !is_calm(nemesis, now_ns))
+  if (now_ns < nemesis->upgrade.due_ns || !is_ready_for_step(nemesis, now_ns))
     return;
   /* After a delay, there must still be time for other faults. */
   const int64_t planned_ns = nemesis->upgrade.due_ns + share_ns, earliest_ns = now_ns + share_ns / 4 * 3;
@@ -77,9 +77,9 @@ bool upgrade_has_priority(const struct nemesis *nemesis) {
 
 static void report_rest(struct nemesis *nemesis, const char *reason, int64_t now_ns) {
   json_t *value = nemesis_fault_json(nemesis, schedule_plan(&nemesis->schedule, renew_entry(nemesis)), NULL);
-  json_object_set_new(value, "reason", json_string(reason));
-  nemesis_write_history(nemesis, false, "skip", value, now_ns);
-  nemesis_emit_fault(nemesis, "skipped", value, now_ns);
+  struct error why = {0};
+  error_set(&why, ERR_UNAVAILABLE, "%s", reason);
+  nemesis_report_skip(nemesis, value, &why, now_ns);
 }
 
 bool upgrade_finish(struct nemesis *nemesis) {
@@ -87,14 +87,14 @@ bool upgrade_finish(struct nemesis *nemesis) {
   if (!is_pending(nemesis->cluster) || !nemesis->started || nemesis->upgrade.has_failed)
     return false;
   if (nemesis->abandons_clocks ||
-      now_ns > nemesis->progress_ns + system_scale_ns(nemesis->cluster->system, PATIENCE_NS)) {
+      now_ns > nemesis->progress_ns + system_scale_ns(nemesis->cluster->system, LATE_STEP_TIMEOUT_NS)) {
     report_rest(nemesis,
                 nemesis->abandons_clocks ? "the run ended early"
                                          : "the cluster did not recover, so the upgrade was halted",
                 now_ns);
     return false;
   }
-  if (is_calm(nemesis, now_ns))
+  if (is_ready_for_step(nemesis, now_ns))
     take_step(nemesis);
   return true;
 }

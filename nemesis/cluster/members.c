@@ -64,9 +64,10 @@ static const char *lacks_spare(const struct cluster *cluster) {
 }
 
 const char *cluster_lacks_members(const struct cluster *cluster, enum capability capability) {
-  return system_lacks_members(cluster->system, cluster->initial_members, capability)
-             ?: capability == CAN_SPARE ? lacks_spare(cluster)
-                                        : lacks_members(cluster);
+  const char *of_system = system_lacks_members(cluster->system, cluster->initial_members, capability);
+  if (of_system)
+    return of_system;
+  return capability == CAN_SPARE ? lacks_spare(cluster) : lacks_members(cluster);
 }
 
 int cluster_wipe(struct cluster *cluster, size_t index, struct error *error) {

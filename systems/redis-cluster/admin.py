@@ -62,7 +62,7 @@ def finish() -> None:
     opened = sorted({int(word[1:].split("-")[0]) for word in source[8:] + destination[8:] if word.startswith("[")})
     taken = {slot for slots in slots_of(destination) for slot in slots}
     pending = [slot for slot in opened if slot not in taken]
-    set_slots(destination, pending, "NODE", source)  # While it imports a slot, a node ignores who takes it over.
+    set_slots(destination, pending, "NODE", source)  # While it imports a slot, a node ignores a change of its owner.
     open_slots(pending, source, destination)
     migrate = ["MIGRATE", *address(destination).rsplit(":", 1), '""', "0", "2000", "REPLACE", "KEYS"]
     while any(found := request_all(source, [["CLUSTER", "GETKEYSINSLOT", str(slot), "100"] for slot in pending])):

@@ -61,13 +61,6 @@ static bool has_led_after(const struct timeline *timeline, int32_t node, int64_t
   return false;
 }
 
-static bool has_served_after(const struct history *history, int32_t node, int64_t since_ns) {
-  for (size_t i = history->count; i-- > 0 && history->operations[i].invoke_time_ns > since_ns;)
-    if (history->operations[i].node == node && history->operations[i].outcome == OUTCOME_OK)
-      return true;
-  return false;
-}
-
 /* Returns when the node last began to run another build or to join, or 0. */
 static int64_t last_change_ns(const struct timeline *timeline, int32_t node) {
   int64_t last_ns = 0;
@@ -96,7 +89,7 @@ void count_rejoins(struct census *census) {
       continue;
     row.minimum++;
     if (timeline->replicas == REPLICAS_EQUAL || has_led_after(timeline, node, since_ns) ||
-        has_served_after(census->evidence->history, node, since_ns))
+        node_served_between(census->evidence->history, node, since_ns + 1, INT64_MAX))
       row.count++;
     else
       bytes_append_format(&names, "n%d ", (int)node);

@@ -23,8 +23,7 @@ int32_t node_number_of(const char *node) {
   return node[0] == 'n' ? (int32_t)strtol(node + 1, NULL, 10) : 0;
 }
 
-static bool node_served_between(const struct history *history, int32_t number, int64_t from_ns,
-                                int64_t to_ns) {
+bool node_served_between(const struct history *history, int32_t number, int64_t from_ns, int64_t to_ns) {
   const size_t first =
       history ? COUNT_WHILE(i, history->count, history->operations[i].invoke_time_ns < from_ns) : 0;
   for (size_t i = first; history && i < history->count && history->operations[i].invoke_time_ns < to_ns;

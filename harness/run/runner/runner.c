@@ -155,6 +155,13 @@ static bool all_clients_have_read(const struct runner *runner) {
   return true;
 }
 
+static bool has_written_since(const struct runner *runner, int64_t since_ns) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (runner->clients[i].last_write_ns > since_ns)
+      return true;
+  return false;
+}
+
 /* Returns true if a write has been refused since the last heal and none has succeeded. This counts only if a
  * fault was injected, more than --floor / 2 writes succeeded earlier, and each node has a client, because it
  * may be that only the leader accepts writes. */
@@ -164,13 +171,11 @@ static bool refuses_writes(const struct runner *runner) {
   bool refused = false;
   for (size_t i = 0; i < runner->client_count; i++) {
     const struct runner_client *client = &runner->clients[i];
-    if (client->last_write_ns > runner->healed_ns)
-      return false;
     writes_ok += client->writes_ok;
     refused |= client->last_refused_write_ns > runner->healed_ns;
   }
-  return refused && runner->had_fault && writes_ok > settings->floor / 2 &&
-         settings_covers_all_nodes(settings);
+  return refused && !has_written_since(runner, runner->healed_ns) && runner->had_fault &&
+         writes_ok > settings->floor / 2 && settings_covers_all_nodes(settings);
 }
 
 static bool has_recovered(const struct runner *runner) {
@@ -254,13 +259,6 @@ static bool can_compare(const struct runner *runner) {
 static bool has_written(const struct runner *runner) {
   for (size_t i = 0; i < runner->client_count; i++)
     if (runner->clients[i].writes_ok > 0)
-      return true;
-  return false;
-}
-
-static bool has_written_since(const struct runner *runner, int64_t since_ns) {
-  for (size_t i = 0; i < runner->client_count; i++)
-    if (runner->clients[i].last_write_ns > since_ns)
       return true;
   return false;
 }

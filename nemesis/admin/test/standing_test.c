@@ -13,14 +13,14 @@ struct model {
   struct roster_nodes nodes;
   bool is_member[CLUSTER_NODES_MAX]; /* The truth, which `standings` cannot see */
   struct random random;
-  double trouble;             /* The chance that a command fails, and that a node is down */
+  double failure_chance;      /* The chance that a command fails, and that a node is down */
   bool delays;                /* The effect of a failed command may come at any later time. */
   struct roster_step delayed; /* Its action is ROSTER_NONE if there is none. */
 };
 
 static struct model model_new(uint64_t seed) {
   const size_t initial = 3 + seed % 3;
-  struct model model = {.roster = {.nodes = initial + 1, .initial_members = initial}, .trouble = 0.3};
+  struct model model = {.roster = {.nodes = initial + 1, .initial_members = initial}, .failure_chance = 0.3};
   roster_reset(&model.roster);
   for (size_t i = 0; i < initial; i++)
     model.is_member[i] = true;
@@ -46,7 +46,7 @@ static void apply(struct model *model, struct roster_step step) {
 
 static void run_command(struct model *model, struct roster_step step) {
   int status = 0;
-  if (random_chance(&model->random, model->trouble))
+  if (random_chance(&model->random, model->failure_chance))
     status = random_chance(&model->random, 0.5) ? ERR_UNAVAILABLE : ERR_TIMEOUT;
   model->nodes.runs[step.node] = false; /* It may exit at any moment. */
   cr_assert(model->delays || has_quorum(model));
@@ -64,7 +64,7 @@ static bool take_step(struct model *model) {
   size_t changing = 0;
   for (size_t i = 0; i < model->roster.nodes; i++) {
     const enum standing standing = model->standings.of[i];
-    model->nodes.runs[i] = !model->nodes.off[i] && !random_chance(&model->random, model->trouble / 2);
+    model->nodes.runs[i] = !model->nodes.off[i] && !random_chance(&model->random, model->failure_chance / 2);
     changing += standing == STANDING_LEAVING || standing == STANDING_JOINING || standing == STANDING_ARRIVING;
   }
   cr_assert_leq(changing, 1);
@@ -137,7 +137,7 @@ Test(standing, the_end_repairs_what_a_delayed_command_did) {
     repaired += model.delayed.action != ROSTER_NONE &&
                 model.is_member[model.delayed.node] != (model.delayed.action == ROSTER_ADD);
     apply(&model, model.delayed);
-    model.trouble = 0;
+    model.failure_chance = 0;
     while (standings_resolve_doubts(&model.standings))
       settle(&model);
     expect_initial_members(&model, seed);

@@ -72,12 +72,12 @@ def print_members():
 
 def remove():
     """REMOVAL selects what goes wrong: it is `refused`, its first answer is `lost`, or it is `unconfirmed` forever."""
-    trouble, was_member = os.environ.get("REMOVAL"), MEMBERSHIP.exists()
-    if trouble == "refused" or os.environ["PRIMARY"] != os.environ["NODES"].split()[0] and "LEADER" in os.environ:
+    failure, was_member = os.environ.get("REMOVAL"), MEMBERSHIP.exists()
+    if failure == "refused" or os.environ["PRIMARY"] != os.environ["NODES"].split()[0] and "LEADER" in os.environ:
         sys.exit(os.EX_TEMPFAIL)
     MEMBERSHIP.unlink(missing_ok=True)
     print_members()
-    sys.exit(trouble == "unconfirmed" or (trouble == "lost" and was_member))
+    sys.exit(failure == "unconfirmed" or (failure == "lost" and was_member))
 
 
 if sys.argv[1] == "client":
