@@ -6,7 +6,7 @@
  *    struct history: the operations in invocation order, each with its completion.
  * 2. Settle the meaning (histories/meaning/). Other recorders rarely say which model applies, where the keys
  *    are, or what a write returns. That is inferred from the operations alone, before any search.
- * 3. Decide. This file chooses one of three families, which never call each other:
+ * 3. Decide. This file chooses one of four families, which never call each other:
  *      fs/            A file system. Commit indices and replay propose an order. If they fail, each
  *                     independent part of the tree is searched.
  *      objects/       Registers, queues, locks, users' models and so on. Linearizability is local, so each
@@ -14,6 +14,7 @@
  *                     A few levels need no order, and judge each read alone (objects/invariants/).
  *      transactions/  Appends to lists. Reads reveal the order of the appends, which gives a graph of
  *                     dependencies, and each isolation level forbids certain cycles in it.
+ *      logs/          Appends that return offsets, and polls. The offsets give the order.
  *    A check that exhausts its budget ends as unknown. If step 2 had to guess, the other plausible readings
  *    are decided too, and the history is refused unless they agree (objects/reading/doubts.h). The same holds
  *    for the unit and the order of its times (time_doubts.h).
@@ -25,6 +26,7 @@
  * The commands check, explain and report all come here through checked_read() in harness/check/checked.c. */
 #include "checker/checker.h"
 #include "checker/fs/check_file_system.h"
+#include "checker/logs/logs.h"
 #include "checker/objects/check_calls.h"
 #include "checker/objects/program.h"
 #include "checker/time_doubts.h"
@@ -103,6 +105,8 @@ static int check_family(const struct history *history, const struct check_option
     return check_levels(history, check_with_program, options, result, error);
   if (options->object_model || family == OBJECT_FAMILY)
     return check_levels(history, check_calls, options, result, error);
+  if (family == LOG_FAMILY)
+    return check_logs(history, options, result, error);
   return check_transactions(history, options, result, error); /* It decides all of their levels. */
 }
 

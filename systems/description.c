@@ -397,6 +397,7 @@ static int find_builtin(const struct reading *reading, struct system_description
     const enum model_id model = model_named(text_of(system->models.items[i]));
     const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
     if (model == MODEL_COUNTER || model == MODEL_S3 || model == MODEL_POSIX ||
+        model_traits(text_of(system->models.items[i]))->family == LOG_FAMILY ||
         (has_versions && strcmp(name, "etcd") != 0))
       return REFUSE(reading, line_of(reading, "client"),
                     "the built-in client %s does not support the model %s; write a client for it", name,
@@ -452,8 +453,7 @@ static int check_consistency(const struct reading *reading, const struct system_
   struct consistency consistency;
   struct error why;
   int status = consistency_parse("consistency", text_of(system->consistency), &consistency, &why);
-  for (size_t i = 0; i < system->models.count && status == 0; i++)
-    status = consistency_check_model(consistency, system->models.items[i], &why);
+  status = status ?: consistency_check_models(consistency, &system->models, &why);
   return status == 0 ? 0 : REFUSE(reading, line_of(reading, "consistency"), "%s", why.message);
 }
 

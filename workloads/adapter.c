@@ -19,6 +19,7 @@
 #include "base/secrets/secrets.h"
 #include "histories/jscan.h"
 #include "histories/transaction.h"
+#include "histories/values/log_call.h"
 #include "workloads/child.h"
 
 #define TICK_MS 20
@@ -43,6 +44,7 @@ struct adapter_call {
   struct bytes line;
   const struct arguments *args; /* Arguments of a file system operation; NULL for a call. */
   struct text steps;            /* The value of a transaction; otherwise absent. */
+  struct text log_function;     /* "append" or "poll"; otherwise absent. */
   bool reads_mount;             /* Its success does not show that the node serves. */
   int64_t deadline_ns;
   int64_t prompt_until_ns; /* See PROMPT_FAIL_DIVISOR. */
@@ -275,6 +277,9 @@ static const char *take_answer(struct adapter_program *program, const struct par
                             : NULL;
   if (problem)
     return problem;
+  if (call->log_function.data && types[i].outcome == OUTCOME_OK &&
+      log_end_of(call->log_function, response->value) < 0)
+    return function_answers(call->log_function) ? LOG_ENTRIES_FORM " from 0" : LOG_OFFSET_FORM " from 0";
   if (!program->answered)
     note_first_answer(program);
   call->named_node = find_node(program->adapter, response->node);
@@ -584,6 +589,10 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   const bool is_transaction =
       !call->args && text_equal(request->args.function, text_of(TRANSACTION_FUNCTION));
   call->steps = is_transaction ? request->args.value : (struct text){0};
+  const struct model_entry *model = model_traits(text_of(adapter->options.system->model));
+  call->log_function = model->family == LOG_FAMILY && model_function(model, request->args.function) >= 0
+                           ? request->args.function
+                           : (struct text){0};
   call->reads_mount = adapter->options.system->has_mounts && function_answers(request->args.function);
   call->state = WAITING;
   call->named_node = 0;

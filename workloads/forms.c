@@ -57,9 +57,8 @@ bool forms_cover_form(const struct bytes *forms, uint32_t form) {
   return false;
 }
 
-void forms_add(struct bytes *forms, const struct arguments *operation) {
-  const uint32_t form = form_of(operation);
-  if (!forms_cover(forms, operation))
+void forms_add(struct bytes *forms, uint32_t form) {
+  if (!forms_cover_form(forms, form))
     bytes_append(forms, &form, sizeof form);
 }
 

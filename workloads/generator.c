@@ -35,11 +35,11 @@ struct generator {
   size_t note_count;
   struct cold_data cold;
   struct long_lived long_lived;
-  struct random cold_random;   /* For the two above, which depend on timing and must not advance `random`. */
-  uint64_t numbers;            /* Number of calls of draw_number() so far. */
-  uint64_t largest_set;        /* Largest number of operations of any working set. */
-  unsigned unsupported;        /* See struct draw. */
-  struct bytes lacking;        /* The unsupported forms of file system operations; see forms.c. */
+  struct random cold_random; /* For the two above, which depend on timing and must not advance `random`. */
+  uint64_t numbers;          /* Number of calls of draw_number() so far. */
+  uint64_t largest_set;      /* Largest number of operations of any working set. */
+  unsigned unsupported;      /* See struct draw. */
+  struct bytes lacking;      /* The unsupported forms of file system operations (forms.c) or transactions. */
   struct hash_table supported; /* The keys of support_key() for all requests that have succeeded. */
   /* Storage for the last generated operation and, for a batch, its items. */
   struct drawn_text text, item_texts[WORKLOAD_BATCH_MAX];
@@ -86,6 +86,8 @@ static int leave_out_names(struct generator *generator, bool calls, const char *
     name += strspn(name, " ");
     if (generator->of_mounts < MOUNT_WORKLOADS)
       status = mounts_leave_out(generator->of_mounts, name, &generator->unsupported, error);
+    else if (generator->model->family == TRANSACTION_FAMILY)
+      status = lists_leave_out(generator->workload, name, &generator->lacking, error);
     else if (calls)
       status = workload_leave_out(generator->workload, name, &generator->unsupported, error);
     else
@@ -297,7 +299,7 @@ const struct workload *generator_workload(const struct generator *generator) {
 void generator_shapes(const struct generator *generator, struct shapes *shapes) {
   *shapes = (struct shapes){.workload = generator->workload};
   if (generator->workload->setup_count == 0)
-    shapes_add_calls(shapes, generator->unsupported);
+    shapes_add_calls(shapes, generator->unsupported, &generator->lacking);
   else
     shapes_add_operations(shapes, &generator->lacking);
 }
@@ -554,9 +556,19 @@ bool workload_is_recorded_write(const struct operation *operation) {
 }
 
 /* Identifies the requests that generator_leave_out() treats as one. */
-static uint64_t support_key(const struct arguments *request) {
-  return request->kind == OPERATION_CALL ? checksum(request->function.data, request->function.size)
-                                         : form_of(request);
+static uint64_t support_key(const struct generator *generator, const struct arguments *request) {
+  return request->kind == OPERATION_CALL && generator->model->family != TRANSACTION_FAMILY
+             ? checksum(request->function.data, request->function.size)
+             : workload_form(generator->workload, request);
+}
+
+bool generator_lacks_forms(const struct generator *generator) {
+  return generator->lacking.size > 0;
+}
+
+bool generator_lacks(const struct generator *generator, const struct arguments *request) {
+  return generator_lacks_forms(generator) &&
+         forms_cover_form(&generator->lacking, workload_form(generator->workload, request));
 }
 
 void generator_learn(struct generator *generator, size_t client, const struct arguments *arguments,
@@ -566,7 +578,7 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   struct working_set *set = set_of(generator, client, &note);
   cold_learn(&generator->cold, note, arguments, outcome);
   if (outcome == OUTCOME_OK)
-    hash_table_add(&generator->supported, sizeof(uint64_t), support_key(arguments));
+    hash_table_add(&generator->supported, sizeof(uint64_t), support_key(generator, arguments));
   if (workload_is_write(arguments))
     note->can_write = outcome == OUTCOME_OK;
   if (note->is_long_lived && !note->cold && workload->learn && outcome != OUTCOME_INFO)
@@ -624,14 +636,21 @@ static int leave_out_call(struct generator *generator, struct text function, str
 
 int generator_leave_out(struct generator *generator, const struct arguments *args, struct error *error) {
   const bool is_needed = args->kind != OPERATION_CALL && workload_needs(args);
-  if (!is_needed && hash_table_find(&generator->supported, sizeof(uint64_t), support_key(args)))
+  if (!is_needed && hash_table_find(&generator->supported, sizeof(uint64_t), support_key(generator, args)))
     return 0;
-  if (args->kind == OPERATION_CALL)
+  const uint32_t form = workload_form(generator->workload, args);
+  const bool is_transaction = generator->model->family == TRANSACTION_FAMILY;
+  if (is_transaction && lists_is_single_step(form))
+    return error_set(
+        error, ERR_UNSUPPORTED,
+        "the client does not support the transaction %.*s, but the model %s needs those of one step",
+        (int)args->value.size, args->value.data, generator->workload->description.name);
+  if (args->kind == OPERATION_CALL && !is_transaction)
     return leave_out_call(generator, args->function, error);
   if (is_needed)
     return error_set(error, ERR_UNSUPPORTED,
                      "the client does not support %s, but the model fs needs mkdir, create and stat",
                      operation_name(args->kind));
-  forms_add(&generator->lacking, args);
+  forms_add(&generator->lacking, form);
   return 0;
 }

@@ -60,11 +60,12 @@ struct working_set {
   bool prefix_names;              /* See struct generator_options. */
   bool made[OBJECTS_MAX];         /* Which setup steps have completed. */
   size_t made_count;              /* All setup steps before this index have completed. */
-  uint64_t versions[OBJECTS_MAX]; /* Last seen version of each object; 0 if unknown. */
+  uint64_t versions[OBJECTS_MAX]; /* Last seen version of each object; 0 if unknown. For logs, see logs.c. */
   int parents[OBJECTS_MAX];       /* For the moves workload: the believed parent of each directory. */
   struct known_block blocks[BLOCKS_KEPT];
   size_t block_count;
-  uint64_t lengths[OBJECTS_MAX]; /* Believed total length of each file's blocks. */
+  uint64_t
+      lengths[OBJECTS_MAX]; /* Believed total length of each file's blocks, or last offset of each log. */
   /* For calls: the key of each object, as JSON. Only s3.c uses the second half. */
   char keys[2 * KEYS_PER_SET][KEY_CAPACITY];
   int last_written; /* The object of the last successful write, or -1 if its key has been frozen. */
@@ -163,9 +164,19 @@ void generator_set_top(const struct generator *generator, size_t index, char top
 /* Returns an upper bound for the number of elements that any key has received. */
 uint64_t generator_largest_set(const struct generator *generator);
 
+/* Returns true if the client lacks some form of request, or else this one. */
+bool generator_lacks_forms(const struct generator *generator);
+bool generator_lacks(const struct generator *generator, const struct arguments *request);
+
+/* As the object of a transaction, it stands for all keys of the set. */
+#define ALL_OBJECTS (-1)
+
 /* objects.c: returns a read of an object of the set with this top directory. It points into `text`. */
 struct arguments workload_read(const struct workload *workload, const char *top, int object,
                                struct text function, struct drawn_text *text);
+
+/* logs.c: sets the offset at which a poll begins. It points into `text`. */
+void logs_begin_poll(struct arguments *poll, int64_t from, struct drawn_text *text);
 
 /* objects.c: returns the workload for the model with that name, or NULL if there is none. */
 const struct workload *workload_of_model(const char *model);
@@ -205,7 +216,7 @@ void draw_batch(struct draw *draw, size_t count, void (*draw_item)(struct draw *
 /* forms.c: records that the file system does not support this form of operation. `forms` starts zeroed and is
  * freed with bytes_free(). */
 
-void forms_add(struct bytes *forms, const struct arguments *operation);
+void forms_add(struct bytes *forms, uint32_t form);
 /* Like forms_add(), for "list", "parents" or "mkdir:parents". Returns ERR_BAD_INPUT for an unknown name, and
  * for an operation that every workload needs. */
 int forms_add_named(struct bytes *forms, const char *name, struct error *error);
@@ -216,8 +227,10 @@ uint32_t form_of(const struct arguments *operation);
 /* Returns the form that "OPERATION", "OPTION" or "OPERATION:OPTION" names, or 0 if there is none. */
 uint32_t form_named(const char *name);
 
+/* shapes.c: returns the bit set of a request's features. Those of a call are its function and variants. */
+uint32_t workload_form(const struct workload *workload, const struct arguments *request);
 /* shapes.c: these implement generator_shapes() for a model and for a file system. */
-void shapes_add_calls(struct shapes *shapes, unsigned unsupported);
+void shapes_add_calls(struct shapes *shapes, unsigned unsupported, const struct bytes *lacking);
 void shapes_add_operations(struct shapes *shapes, const struct bytes *lacking);
 
 /* -- blocks_known.c: blocks seen in responses ------------------------------------------------------------ */

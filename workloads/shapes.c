@@ -10,7 +10,7 @@ static void add(struct shapes *shapes, struct shape shape) {
   shapes->all[shapes->count++] = shape;
 }
 
-void shapes_add_calls(struct shapes *shapes, unsigned unsupported) {
+void shapes_add_calls(struct shapes *shapes, unsigned unsupported, const struct bytes *lacking) {
   const struct object_workload *objects = CONTAINER_OF(shapes->workload, struct object_workload, workload);
   for (size_t i = 0; objects->functions[i].name; i++) {
     const struct call_function *function = &objects->functions[i];
@@ -23,7 +23,7 @@ void shapes_add_calls(struct shapes *shapes, unsigned unsupported) {
     for (size_t k = 0; function->variants && function->variants[k].phrase; k++) {
       shape = function->variants[k];
       shape.form = 1u << i | 1u << (MODEL_FUNCTIONS_MAX + k);
-      if (!(unsupported & shape.omitted_by))
+      if (!(unsupported & shape.omitted_by) && !forms_cover_form(lacking, shape.form))
         add(shapes, shape);
     }
   }
@@ -40,8 +40,7 @@ void shapes_add_operations(struct shapes *shapes, const struct bytes *lacking) {
   }
 }
 
-/* Returns the bit set of a request's features. Those of a call are its function and variants. */
-static uint32_t workload_form(const struct workload *workload, const struct arguments *request) {
+uint32_t workload_form(const struct workload *workload, const struct arguments *request) {
   if (request->kind != OPERATION_CALL)
     return form_of(request);
   const int index = workload_function(workload, request->function);

@@ -20,6 +20,7 @@ static const struct {
     [CONSISTENCY_BOUNDS] = {"bounds", "within the counter's bounds"},
     [CONSISTENCY_BALANCES] = {"balances", "consistent in its balances"},
     [CONSISTENCY_TOTALS] = {"totals", "consistent in its totals"},
+    [CONSISTENCY_LOG] = {"log", "a correct log"},
     [CONSISTENCY_OF_TRANSACTIONS] = {"read-uncommitted", "read uncommitted"},
     {"strong-session-read-uncommitted", "read uncommitted in session order"},
     {"strong-read-uncommitted", "read uncommitted in real time"},
@@ -48,7 +49,8 @@ enum transaction_order consistency_order(struct consistency consistency) {
 
 bool consistency_allows_stale_reads(struct consistency consistency) {
   if (!consistency_is_of_transactions(consistency))
-    return consistency_is_weak(consistency) && consistency.level != CONSISTENCY_BOUNDS;
+    return consistency_is_weak(consistency) && consistency.level != CONSISTENCY_BOUNDS &&
+           consistency.level != CONSISTENCY_LOG;
   return consistency_order(consistency) != ORDER_OF_TIME ||
          consistency_isolation(consistency) <= ISOLATION_READ_COMMITTED;
 }
@@ -102,6 +104,8 @@ static bool has_reads(const struct model_entry *model) {
 static const char *missing_models(enum consistency_level level, enum object_kind kind) {
   if (level == CONSISTENCY_EVENTUAL)
     return kind == OBJECT_SET || kind == OBJECT_COUNTER ? NULL : "set or counter";
+  if (level == CONSISTENCY_LOG)
+    return "log or at-least-once-log";
   if (level == CONSISTENCY_BOUNDS)
     return kind == OBJECT_COUNTER ? NULL : "counter";
   return kind == OBJECT_BANK ? NULL : "bank";
@@ -109,6 +113,13 @@ static const char *missing_models(enum consistency_level level, enum object_kind
 
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error) {
   const struct model_entry *traits = model_traits(text_of(model));
+  if (traits->family == LOG_FAMILY)
+    return consistency.level == CONSISTENCY_UNSPECIFIED || consistency.level == CONSISTENCY_LOG
+               ? 0
+               : error_set(
+                     error, ERR_BAD_INPUT,
+                     "the level %s is not defined for logs, whose polls may always lag; use the level log",
+                     consistency_name(consistency).text);
   if (traits->family == TRANSACTION_FAMILY &&
       (!consistency_is_weak(consistency) || consistency_is_of_transactions(consistency)))
     return 0;
@@ -140,6 +151,15 @@ int consistency_check_model(struct consistency consistency, const char *model, s
         error, ERR_BAD_INPUT,
         "the level %s needs the model register, cas-register, key-value or s3, not %s; use the level stale:TIME or writes",
         consistency_name(consistency).text, model);
+  return 0;
+}
+
+int consistency_check_models(struct consistency consistency, const struct words *models,
+                             struct error *error) {
+  for (size_t i = 0; i < models->count; i++)
+    if ((models->count == 1 || model_traits(text_of(models->items[i]))->family != LOG_FAMILY) &&
+        consistency_check_model(consistency, models->items[i], error) != 0)
+      return ERR_BAD_INPUT;
   return 0;
 }
 

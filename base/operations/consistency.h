@@ -6,6 +6,7 @@
 #define ASSAY_BASE_OPERATIONS_CONSISTENCY_H
 
 #include "base/base.h"
+#include "base/containers/words.h"
 
 enum consistency_level {
   CONSISTENCY_UNSPECIFIED, /* Means linearizable, unless a header or a description says otherwise */
@@ -18,6 +19,7 @@ enum consistency_level {
   CONSISTENCY_BOUNDS,
   CONSISTENCY_BALANCES,
   CONSISTENCY_TOTALS,
+  CONSISTENCY_LOG,             /* The only level of logs */
   CONSISTENCY_OF_TRANSACTIONS, /* The first of the TRANSACTION_LEVELS; see consistency_of_transactions() */
 };
 
@@ -43,7 +45,7 @@ struct consistency {
   "strict-serializable"
 #define CONSISTENCY_NAMES                                                                                                     \
   "linearizable, stale:TIME, writes, ordered-sequential or sequential; for sets and counters eventual; for counters bounds; " \
-  "for banks balances or totals; for transactions " ISOLATION_NAMES
+  "for banks balances or totals; for logs log; for transactions " ISOLATION_NAMES
 #define STALE_BOUND_MAX_NS (86400 * NS_PER_S)
 
 static inline bool consistency_is_weak(struct consistency consistency) {
@@ -58,7 +60,7 @@ static inline bool consistency_has_sessions(struct consistency consistency) {
 /* Returns true for the levels that judge reads by a rule, and ask for no order
  * (docs/reference/invariants.md). */
 static inline bool consistency_is_invariant(struct consistency consistency) {
-  return consistency.level >= CONSISTENCY_EVENTUAL && consistency.level <= CONSISTENCY_TOTALS;
+  return consistency.level >= CONSISTENCY_EVENTUAL && consistency.level <= CONSISTENCY_LOG;
 }
 
 static inline bool consistency_is_of_transactions(struct consistency consistency) {
@@ -89,7 +91,8 @@ static inline bool consistency_needs_processes(struct consistency level) {
                                                : consistency_has_sessions(level);
 }
 
-/* Returns true if a read may miss a write that completed before it began. */
+/* Returns true if a read may miss a write that completed before it began, so that a final read must
+ * begin late. That of a log waits for each entry instead. */
 bool consistency_allows_stale_reads(struct consistency consistency);
 
 /* Parses a name such as "stale:2s". An error starts with `source`, which is the flag, key or member. */
@@ -98,6 +101,8 @@ int consistency_parse(const char *source, struct text name, struct consistency *
 
 /* Returns ERR_BAD_INPUT if the level is not defined for the model of this name. */
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error);
+/* Likewise for the models of one system. A log among others keeps its own level. */
+int consistency_check_models(struct consistency consistency, const struct words *models, struct error *error);
 
 struct consistency_text {
   char text[80];

@@ -20,6 +20,7 @@ static const struct function of_queues[] = {{"enqueue", EFFECT_BLIND},
                                             {0}};
 static const struct function of_locks[] = {
     {"acquire", EFFECT_ANY, {HELD}}, {"release", EFFECT_ANY, {HELD}}, {"lapse", EFFECT_ANY, {HELD}}, {0}};
+static const struct function of_logs[] = {{"append", EFFECT_ANY}, {"poll", EFFECT_NONE}, {0}};
 static const struct function of_posix[] = {[POSIX_REPLACE] = {"replace", EFFECT_ANY, {OF_NAMES}},
                                            [POSIX_LINK] = {"link", EFFECT_ANY, {OF_NAMES}},
                                            [POSIX_CREATE] = {"create", EFFECT_ANY, {OF_NAMES}},
@@ -98,6 +99,10 @@ const struct model_entry model_table[MODEL_COUNT] = {
                            .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
     [MODEL_RW_REGISTER] = {"rw-register", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-rw-register",
                            .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
+    [MODEL_LOG] = {"log", of_logs, .alias = "kafka", .family = LOG_FAMILY, .runs = true,
+                   .final_reads = {"poll"}},
+    [MODEL_AT_LEAST_ONCE_LOG] = {"at-least-once-log", of_logs, .family = LOG_FAMILY, .runs = true,
+                                 .redelivers = true, .final_reads = {"poll"}},
 };
 
 /* The first byte decides most comparisons, of which every operation causes hundreds. */

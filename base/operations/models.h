@@ -33,7 +33,7 @@ struct function {
 #define BROADCAST_FUNCTION "broadcast"
 
 /* The kinds of history, each of which has its own checker. */
-enum model_family { OBJECT_FAMILY, TRANSACTION_FAMILY, FILE_SYSTEM_FAMILY };
+enum model_family { OBJECT_FAMILY, TRANSACTION_FAMILY, LOG_FAMILY, FILE_SYSTEM_FAMILY };
 
 /* A history that names no model gets the first guessable one that has all of its functions. */
 enum model_id {
@@ -57,6 +57,8 @@ enum model_id {
   OBJECT_MODEL_COUNT, /* The models before this have independent objects */
   MODEL_LIST_APPEND = OBJECT_MODEL_COUNT,
   MODEL_RW_REGISTER,
+  MODEL_LOG,
+  MODEL_AT_LEAST_ONCE_LOG,
   MODEL_COUNT
 };
 
@@ -103,7 +105,7 @@ struct model_entry {
   enum model_family family;
   enum object_kind kind;
   enum item_order order;
-  bool redelivers;      /* An item may be taken more than once */
+  bool redelivers;      /* An item or an entry may be delivered more than once */
   bool has_versions;    /* Every argument and result is [version, value] */
   bool returns_numbers; /* A write may return the new total or version */
   bool is_ownerless;    /* Any process may release the lock */

@@ -265,6 +265,8 @@ int verify_certificate_from(const struct history *history, const char *initial, 
   *verification = (struct verification){0};
   const struct history intended = history_as_intended(history);
   history = &intended;
+  if (history_family(history) == LOG_FAMILY)
+    return error_set(error, ERR_UNSUPPORTED, "the check of a log has no certificate to verify");
   if (consistency_is_invariant(history->conventions.consistency))
     return error_set(error, ERR_UNSUPPORTED, "the level %s has no order, and so no certificate to verify",
                      consistency_name(history->conventions.consistency).text);

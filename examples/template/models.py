@@ -56,6 +56,14 @@ def collection(state: Any, f: str, value: Any) -> Outcome:
     return (items[1:], items[0]) if f == "dequeue" else (items[:-1], items[-1])
 
 
+def log(state: Any, f: str, value: Any) -> Outcome:
+    """An append returns its offset. A poll gets an offset, and returns some of the entries from there on, without omissions."""
+    entries = state or []
+    if f == "append":
+        return [*entries, value], len(entries)
+    return state, list(enumerate(entries))[value:value + 50]
+
+
 def lock(state: Any, f: str, owner: Any) -> Outcome:
     """A lock has no lease here, so one whose client has exited stays held. The model also allows releasing it."""
     if f == "acquire" and state is None:
@@ -75,6 +83,7 @@ MODELS: dict[str, Callable[[Any, str, Any], Outcome]] = {
     **dict.fromkeys(["register", "cas-register", "key-value", "s3"], register),
     **dict.fromkeys(["set", "queue", "unordered-queue", "at-least-once-queue", "stack"], collection),
     **dict.fromkeys(["list-append", "rw-register"], transaction_step),
+    **dict.fromkeys(["log", "at-least-once-log"], log),
     "versioned-key-value": versioned,
     "counter": counter,
     "lock": lock,

@@ -201,7 +201,8 @@ void series_append_counts(const struct series *series, struct bytes *text) {
     bytes_append_format(text, "%s%" PRIu64 " %s", separator, series->counts[i], run_class_names[i]);
     separator = ", ";
   }
-  if (consistency_is_weak(series->settings->consistency))
+  if (consistency_is_weak(series->settings->consistency) &&
+      series->settings->consistency.level != CONSISTENCY_LOG)
     bytes_append_format(text, " at the level %s", consistency_name(series->settings->consistency).text);
   bytes_append_format(text, ".");
 }

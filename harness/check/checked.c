@@ -67,7 +67,7 @@ static bool is_model_guessed(const struct history *history, const struct check_r
 void checked_append_basis(struct bytes *text, const struct history *history,
                           const struct check_result *result) {
   char count[COUNT_TEXT_SIZE];
-  if (consistency_is_weak(result->consistency))
+  if (consistency_is_weak(result->consistency) && result->consistency.level != CONSISTENCY_LOG)
     bytes_append_format(text, "; consistency: %s", consistency_name(result->consistency).text);
   if (consistency_has_sessions(result->consistency))
     bytes_append_format(text, ", keys were checked separately");
@@ -105,7 +105,10 @@ void checked_add_counts(json_t *object, const struct check_result *result) {
   json_t *counts =
       json_pack("{s:i, s:i, s:i, s:s?}", "reads", found->reads, "final_reads", found->final_reads,
                 "unread_keys", found->unread_keys, "sentence", result->weaker.findings);
-  if (model_named(text_of(result->model)) == MODEL_SET)
+  if (result->consistency.level == CONSISTENCY_LOG)
+    json_object_update_new(counts, json_pack("{s:i, s:i, s:i}", "elements", found->elements, "duplicated",
+                                             found->duplicated, "unconfirmed", found->unconfirmed));
+  else if (model_named(text_of(result->model)) == MODEL_SET)
     json_object_update_new(
         counts, json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:o?}", "elements", found->elements, "lost",
                           found->lost, "stale", found->stale, "diverged", found->diverged, "duplicated",
@@ -154,7 +157,8 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
   if (result->consistency.level == CONSISTENCY_WRITES)
     json_array_append_new(unchecked, json_string("reads"));
   if (consistency_is_invariant(result->consistency))
-    json_array_append_new(unchecked, json_string("order"));
+    json_array_append_new(unchecked,
+                          json_string(result->consistency.level == CONSISTENCY_LOG ? "lag" : "order"));
   json_object_set_new(object, "consistency", json_string(consistency_name(result->consistency).text));
   json_object_set_new(object, "weaker", checked_weaker(result));
   checked_add_isolation(object, result);

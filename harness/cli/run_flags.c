@@ -152,14 +152,13 @@ static int choose_consistency(struct settings *s, struct error *error) {
   const char *name = s->consistency_name ?: system->consistency,
              *model = system->file_system ? "fs" : system->model;
   const bool locks_files = system->has_mounts && mounts_workload(s) == MOUNT_LOCK;
-  if (name && (consistency_parse("--consistency", text_of(name), &s->consistency, error) != 0 ||
-               consistency_check_model(s->consistency, locks_files ? "posix" : model, error) != 0))
+  const bool is_for_others = rotation_has_models(s) || (!s->consistency_name && system->models.count > 1);
+  if (name &&
+      (consistency_parse("--consistency", text_of(name), &s->consistency, error) != 0 ||
+       (is_for_others ? consistency_check_models(s->consistency, &system->models, error)
+                      : consistency_check_model(s->consistency, locks_files ? "posix" : model, error)) != 0))
     return ERR_BAD_INPUT;
-  for (size_t i = 0; name && rotation_has_models(s) && i < system->models.count; i++)
-    if (consistency_check_model(s->consistency, system->models.items[i], error) != 0)
-      return ERR_BAD_INPUT;
-  if (model_traits(text_of(model))->family == TRANSACTION_FAMILY && !consistency_is_weak(s->consistency))
-    s->consistency = consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
+  s->consistency = settings_level_of(s, model);
   if (s->settle_ns > 0 && s->settle_ns < s->consistency.bound_ns)
     return error_set(
         error, ERR_BAD_INPUT,

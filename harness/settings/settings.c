@@ -286,6 +286,17 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
                    s->crashes_name);
 }
 
+struct consistency settings_level_of(const struct settings *settings, const char *model) {
+  const enum model_family family = model_traits(text_of(model))->family;
+  const char *name = settings->consistency_name ?: settings->cluster.system->consistency;
+  struct consistency level = {0};
+  if (name)
+    consistency_parse("consistency", text_of(name), &level, NULL);
+  if (family == TRANSACTION_FAMILY && !consistency_is_weak(level))
+    return consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
+  return family == LOG_FAMILY ? (struct consistency){.level = CONSISTENCY_LOG} : level;
+}
+
 int64_t settings_settle_ns(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
   const int64_t given_ns = settings->settle_ns ?: system->settle_ns,

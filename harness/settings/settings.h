@@ -138,6 +138,8 @@ size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_
 
 /* Returns how long the clients are idle before the final read. */
 int64_t settings_settle_ns(const struct settings *settings);
+/* Returns the level at which a run checks this model. The name of the level must have been validated. */
+struct consistency settings_level_of(const struct settings *settings, const char *model);
 
 /* The member of test.json that names the variables whose values are masked. An older run lacks it. */
 #define MASKED_VARIABLES "masked_variables"

@@ -86,7 +86,8 @@ bool spells_flag(struct text json);            /* true or false */
 bool spells_acknowledgement(struct text json); /* A result without information, such as "OK" */
 bool spells_absence(struct text json);         /* A word such as "empty" or "not-found" */
 
-#define FINAL_MEMBERS " final final? " /* They mark a final read. */
+/* They mark a final read, or the assignment with which Jepsen begins that of a log. */
+#define FINAL_MEMBERS " final final? seek-to-beginning? "
 
 bool is_nemesis(struct text process); /* A name that begins with "nemesis" */
 

@@ -2,10 +2,13 @@
 
 #include "histories/meaning/internal.h"
 #include "histories/transaction.h"
+#include "histories/values/log_call.h"
 
 enum model_family history_family(const struct history *history) {
   if (history->model.data)
     return model_traits(history->model)->family;
+  if (history_suggests_log(history))
+    return LOG_FAMILY;
   for (size_t i = 0; i < history->count; i++)
     if (operation_is_transaction(&history->operations[i]))
       return TRANSACTION_FAMILY;

@@ -6,7 +6,7 @@
 
 /* ---- Unsupported workloads ---- */
 
-enum workload { TRANSACTIONS, MULTI_REGISTER, LISTS, LOG, UNIQUE_IDS, COMMENTS, WORKLOAD_COUNT };
+enum workload { TRANSACTIONS, MULTI_REGISTER, LISTS, UNIQUE_IDS, COMMENTS, WORKLOAD_COUNT };
 
 static const struct {
   const char *what, *instead;
@@ -24,7 +24,6 @@ static const struct {
     [LISTS] = {"appends to lists",
                "record them as transactions such as [[\"append\", key, element]] (--model list-append)",
                " append ", " "},
-    [LOG] = {"operations on a Kafka-style log", "Jepsen's own workload checks them", " kafka ", " send "},
     [UNIQUE_IDS] = {"requests for unique ids", "Jepsen's own checker unique-ids checks them", " unique-ids ",
                     " generate "},
     [COMMENTS] = {"inserts that are read together", "elle-cli checks them (--model comments, sequential)",

@@ -5,7 +5,10 @@
  * outcome is a miss. A node leaves the round after MISSES_MAX misses in a row, and continues with the
  * following item in the next round. Once EMPTY_ROUNDS_MAX rounds have ended since its last answer, the node
  * is queried only for items that would otherwise stay unread. A node that always refuses therefore costs a
- * few operations, however many items there are. */
+ * few operations, however many items there are.
+ *
+ * A log that ends too early counts as answered, but is polled again until it catches up or the read stalls.
+ */
 #include "workloads/final/final_read.h"
 
 #include <stdio.h>
@@ -23,11 +26,20 @@
 #define STALL_MIN_NS (5 * NS_PER_S)
 
 /* The last result for one item at one node. */
-enum item_state { ITEM_UNTRIED, ITEM_ANSWERED, ITEM_REFUSED, ITEM_UNKNOWN, ITEM_LATE, ITEM_ENDLESS };
+enum item_state {
+  ITEM_UNTRIED,
+  ITEM_ANSWERED,
+  ITEM_BEHIND,
+  ITEM_REFUSED,
+  ITEM_UNKNOWN,
+  ITEM_LATE,
+  ITEM_ENDLESS
+};
 
 struct node_progress {
   const struct node_reads *reads;
   uint8_t *items;       /* The enum item_state of each item. */
+  int64_t *offsets;     /* For logs: how far each item has been read. */
   size_t next_item;     /* Next item to consider; wraps around. */
   size_t left;          /* Number of items not yet considered in this round. */
   size_t answered_item; /* The last item that it answered, if it serves. */
@@ -58,6 +70,10 @@ struct final_read {
 
 /* ---- Which items are read ---- */
 
+static bool has_answered(const struct node_progress *node, size_t item) {
+  return node->items[item] == ITEM_ANSWERED || node->items[item] == ITEM_BEHIND;
+}
+
 /* Returns true if the item counts as unread because of this node, whatever other nodes returned. That is so
  * if the node has served reads in a system where several nodes do, and has not answered this one. It is also
  * so if the node returned more data than was written, if the outcome was unknown or a late fail, or if the
@@ -66,7 +82,7 @@ struct final_read {
  * not a timeout. */
 static bool is_open_at(const struct final_read *read, const struct node_progress *node, size_t item) {
   if (read->shared && node->reads->answer_ns != 0)
-    return node->items[item] != ITEM_ANSWERED;
+    return !has_answered(node, item);
   switch (node->items[item]) {
   case ITEM_UNTRIED:
     return node->timed_out;
@@ -85,7 +101,7 @@ static const struct node_progress *unread_at(const struct final_read *read, size
   for (const struct node_progress *node = read->nodes; node < read->nodes + read->node_count; node++) {
     if (is_open_at(read, node, item))
       return node;
-    answered |= node->items[item] == ITEM_ANSWERED;
+    answered |= has_answered(node, item);
     if (node->items[item] != ITEM_UNTRIED && node->reads->answer_ns >= failed->reads->answer_ns)
       failed = node;
   }
@@ -95,7 +111,7 @@ static const struct node_progress *unread_at(const struct final_read *read, size
 static bool should_ask(const struct final_read *read, const struct node_progress *node, size_t item) {
   if (node->items[item] == ITEM_ANSWERED || node->items[item] == ITEM_ENDLESS)
     return false;
-  return node->empty_rounds < EMPTY_ROUNDS_MAX || unread_at(read, item);
+  return node->items[item] == ITEM_BEHIND || node->empty_rounds < EMPTY_ROUNDS_MAX || unread_at(read, item);
 }
 
 static bool has_work(const struct final_read *read) {
@@ -141,6 +157,7 @@ static void take_next_item(struct final_read *read, struct client_session *sessi
     node->left--;
     if (should_ask(read, node, item)) {
       reading_begin(&read->readers[session->index].reading, read->process->plan, item);
+      read->readers[session->index].reading.offset = node->offsets[item];
       submit(read, session);
       return;
     }
@@ -286,8 +303,13 @@ static bool take_reply(struct final_read *read, struct client_session *session, 
     return false;
   }
   const enum reading_state state = reading_learn(&reader->reading, reply->outcome, &reply->answer);
-  if (state == READING_COMPLETE)
+  const bool is_news = node->items[item] == ITEM_UNTRIED || node->offsets[item] != reader->reading.offset;
+  if (state == READING_COMPLETE || (state == READING_BEHIND && is_news))
     record_answer(read, node, item);
+  if (state == READING_BEHIND) {
+    node->items[item] = ITEM_BEHIND;
+    node->offsets[item] = reader->reading.offset;
+  }
   if (state == READING_ENDLESS) {
     node->items[item] = ITEM_ENDLESS;
     node->misses++;
@@ -328,7 +350,8 @@ void final_read_begin(struct client_process *process) {
   for (size_t i = 0; i < read->node_count; i++)
     read->nodes[i] =
         (struct node_progress){.reads = &process->node_reads[i],
-                               .items = xcalloc(read->item_count + 1, sizeof *read->nodes[i].items)};
+                               .items = xcalloc(read->item_count + 1, sizeof *read->nodes[i].items),
+                               .offsets = xcalloc(read->item_count + 1, sizeof *read->nodes[i].offsets)};
   struct error error;
   if (read->item_count > 0 && sessions_cover_nodes(process, &error) != 0) {
     process_fail(process, EXIT_HARNESS, &error);
@@ -342,8 +365,10 @@ void final_read_begin(struct client_process *process) {
 void final_read_free(struct final_read *read) {
   if (!read)
     return;
-  for (size_t i = 0; i < read->node_count; i++)
+  for (size_t i = 0; i < read->node_count; i++) {
     free(read->nodes[i].items);
+    free(read->nodes[i].offsets);
+  }
   for (size_t i = 0; i < read->reader_count; i++)
     reading_free(&read->readers[i].reading);
   free(read->nodes);

@@ -7,8 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "histories/values/log_call.h"
+
 /* Maximum number of operations for reading one working set. The loads build trees of a few dozen paths. */
 #define STEPS_MAX 4096
+#define COPIES_MAX 16
 
 struct read_plan {
   const struct generator *generator;
@@ -21,6 +24,12 @@ struct read_plan {
   struct bytes added;   /* Key and value of each element that a set may contain. */
   size_t *elements;     /* Offsets into `added`. */
   size_t element_count, element_capacity;
+  struct hash_table ends; /* Of struct log_end */
+};
+
+struct log_end {
+  uint64_t key;   /* A hash */
+  int64_t offset; /* It follows the last entry that the load has seen. */
 };
 
 struct step {
@@ -43,6 +52,7 @@ void read_plan_free(struct read_plan *plan) {
     return;
   bytes_free(&plan->added);
   free(plan->elements);
+  hash_table_free(&plan->ends, sizeof(struct log_end));
   free(plan);
 }
 
@@ -55,6 +65,12 @@ void read_plan_learn(struct read_plan *plan, const struct arguments *arguments, 
   if (!plan->model) {
     plan->succeeded |= (unsigned)(outcome == OUTCOME_OK) << arguments->kind;
     return;
+  }
+  if (plan->model->family == LOG_FAMILY && outcome == OUTCOME_OK) {
+    struct log_end *end =
+        hash_table_add(&plan->ends, sizeof *end, checksum(arguments->key.data, arguments->key.size));
+    const int64_t offset = log_end_of(arguments->function, answer->value);
+    end->offset = offset > end->offset ? offset : end->offset;
   }
   for (unsigned reader = 0; reader < FINAL_READS_MAX; reader++) {
     if (!text_equal(arguments->function, text_of(plan->model->final_reads[reader])))
@@ -91,7 +107,9 @@ static bool reads_elements(const struct read_plan *plan) {
 }
 
 static size_t items_per_set(const struct read_plan *plan) {
-  return plan->model && plan->model->family == TRANSACTION_FAMILY ? 1 : KEYS_PER_SET;
+  return plan->model && plan->model->family == TRANSACTION_FAMILY && !generator_lacks_forms(plan->generator)
+             ? 1
+             : KEYS_PER_SET;
 }
 
 size_t read_plan_finish(struct read_plan *plan) {
@@ -188,7 +206,11 @@ void reading_free(struct reading *reading) {
 static struct arguments call_on(struct reading *reading, int object) {
   char top[PATH_CAPACITY];
   generator_set_top(reading->plan->generator, reading->item / items_per_set(reading->plan), top);
-  return workload_read(reading->plan->workload, top, object, reader_name(reading->plan), &reading->text);
+  struct arguments read =
+      workload_read(reading->plan->workload, top, object, reader_name(reading->plan), &reading->text);
+  if (reading->plan->model->family == LOG_FAMILY)
+    logs_begin_poll(&read, reading->offset, &reading->text);
+  return read;
 }
 
 struct arguments reading_next(struct reading *reading) {
@@ -198,7 +220,7 @@ struct arguments reading_next(struct reading *reading) {
     return (struct arguments){.kind = step->kind, .path = text_of(step->path)};
   }
   if (!reads_elements(plan))
-    return call_on(reading, (int)(reading->item % items_per_set(plan)));
+    return call_on(reading, items_per_set(plan) == 1 ? ALL_OBJECTS : (int)(reading->item % KEYS_PER_SET));
   const size_t offset = plan->elements[reading->item];
   struct reader stored = reader_make(plan->added.data + offset, plan->added.size - offset);
   struct arguments arguments = {.kind = OPERATION_CALL, .function = reader_name(plan)};
@@ -217,8 +239,25 @@ bool reading_is_answer(const struct arguments *arguments, enum outcome outcome, 
       &(struct operation){.arguments = arguments, .answer = answer, .outcome = outcome});
 }
 
+/* A log that repeats entries may have several for each append. */
+static enum reading_state learn_poll(struct reading *reading, const struct answer *answer) {
+  const struct read_plan *plan = reading->plan;
+  const struct arguments poll = reading_next(reading);
+  const int64_t offset = log_end_of(poll.function, answer->value);
+  if (offset > reading->offset) {
+    reading->offset = offset;
+    return ++reading->drained > COPIES_MAX * generator_largest_set(plan->generator) ? READING_ENDLESS
+                                                                                    : READING_CONTINUES;
+  }
+  const struct log_end *end =
+      hash_table_find(&plan->ends, sizeof *end, checksum(poll.key.data, poll.key.size));
+  return end && reading->offset < end->offset ? READING_BEHIND : READING_COMPLETE;
+}
+
 enum reading_state reading_learn(struct reading *reading, enum outcome outcome, const struct answer *answer) {
   const struct read_plan *plan = reading->plan;
+  if (plan->model && plan->model->family == LOG_FAMILY)
+    return learn_poll(reading, answer);
   if (plan->model) {
     if (!read_plan_drains(plan) || outcome != OUTCOME_OK || !answer->value.data)
       return READING_COMPLETE;

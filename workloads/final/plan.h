@@ -7,7 +7,9 @@
  *   set               a key                      one read
  *   set without read  an element that was added  one contains
  *   queue, stack      a key                      dequeue or pop until it is empty
+ *   log               a key                      poll from offset 0 until nothing follows
  *   transactions      a working set              one transaction that reads its keys
+ *   … of few shapes   a key                      one transaction that reads it
  *   fs                a working set              stat, list and blocks of the whole tree
  *   lock              none */
 #ifndef ASSAY_WORKLOADS_FINAL_PLAN_H
@@ -40,13 +42,15 @@ struct reading {
   size_t item;
   struct bytes steps; /* Array of struct step: the operations found to be necessary so far. */
   size_t done;        /* Number of steps that have been answered. */
-  uint64_t drained;   /* Number of elements removed from a queue or stack so far. */
+  uint64_t drained;   /* Number of elements removed from a queue or stack, or of polls, so far. */
+  int64_t offset;     /* Where the next poll of a log begins. The caller may set it after reading_begin(). */
   struct drawn_text text;
 };
 
 enum reading_state {
   READING_CONTINUES,
   READING_COMPLETE,
+  READING_BEHIND,  /* The log ends before an entry that the load has seen, so the node may still catch up. */
   READING_ENDLESS, /* The node returns more data than the load can have written. */
 };
 

@@ -56,7 +56,7 @@ struct arguments workload_read(const struct workload *workload, const char *top,
   if (workload == &workload_posix.workload)
     return posix_read(top, object, function, text);
   if (workload == &workload_lists.workload || workload == &workload_rw_registers.workload)
-    return lists_read_set(top, object == KEYS_PER_SET, text);
+    return lists_read_set(top, object, text);
   const struct object_workload *objects = CONTAINER_OF(workload, struct object_workload, workload);
   const struct text key =
       objects->key_of ? objects->key_of(objects, top, object, text->path) : objects_key(top, object, text);
@@ -253,6 +253,8 @@ const struct workload *workload_of_model(const char *model) {
       return &objects[i].workload;
   if (model_named(text_of(model)) == MODEL_S3)
     return &workload_s3.workload;
+  if (model_traits(text_of(model))->family == LOG_FAMILY)
+    return &workload_logs[model_traits(text_of(model))->redelivers].workload;
   if (model_traits(text_of(model))->family == TRANSACTION_FAMILY)
     return model_named(text_of(model)) == MODEL_RW_REGISTER ? &workload_rw_registers.workload
                                                             : &workload_lists.workload;

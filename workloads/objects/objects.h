@@ -66,9 +66,19 @@ void s3_draw_put(struct draw *draw, int object);
 
 extern const struct object_workload workload_lists, workload_rw_registers;
 
-/* These implement workload_read() and draw_plain_write(). One transaction reads a whole set. */
-struct arguments lists_read_set(const char *top, bool is_probe, struct drawn_text *text);
+/* These implement workload_read() and draw_plain_write(). */
+struct arguments lists_read_set(const char *top, int object, struct drawn_text *text);
 void lists_draw_append(struct draw *draw, int object);
+/* Adds the form of a variant such as "txn:mixed" to `lacking`. Returns ERR_BAD_INPUT for any other name. */
+int lists_leave_out(const struct workload *workload, const char *name, struct bytes *lacking,
+                    struct error *error);
+/* Returns true if a transaction of this form has only one step. */
+bool lists_is_single_step(uint32_t form);
+
+/* ---- logs.c ---- */
+
+/* Indexed by the model's `redelivers`. */
+extern const struct object_workload workload_logs[2];
 
 /* ---- files.c ---- */
 

@@ -98,6 +98,10 @@ void rotation_apply(const struct rotation *rotation, size_t index, struct settin
   assert(index < rotation->count);
   const struct rotated *own = &rotation->workloads[index];
   settings->workload = own->name;
+  if (rotation_has_models(settings))
+    settings->consistency = settings_level_of(settings, own->name);
+  if (settings->consistency.level == CONSISTENCY_LOG) /* The flag is for the other models. */
+    settings->consistency_name = NULL;
   struct flag_list *left_out = &settings->leave_out;
   if (rotation_has_models(settings))
     for (*left_out = (struct flag_list){0}; left_out->count < own->left_out.count; left_out->count++)

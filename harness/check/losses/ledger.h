@@ -32,7 +32,7 @@ struct object {
    * and that did not fail. */
   double settled_sum, acknowledged_sum, possible_sum;
 
-  const struct operation *empty; /* queues: the final dequeue that found the queue empty */
+  const struct operation *empty; /* queues and logs: the operation of the final read that found the end */
   /* For at-least-once queues: bit (node % 64) is set if that node's last dequeue in the final read returned
    * an item. */
   uint64_t undrained;
@@ -58,7 +58,7 @@ struct item {
   uint32_t acknowledged_at; /* completion of the first acknowledged write; 0 if there is none */
   uint32_t may_write;       /* latest end of a write of this item that did not fail */
   uint32_t seen;            /* number of dequeues or final reads that returned this item */
-  uint32_t seen_at;         /* sets: invocation of the last final read that contains this item */
+  uint32_t seen_at;         /* sets: invocation of the last final read that has this item; logs: its offset */
   uint32_t unknown_writer;  /* lists: position plus 1 of its transaction if the outcome is unknown, or 0 */
   /* For sets: `lost` is set if a final read lacked this element after its addition was acknowledged, and
    * `repeated` if one contained it twice. */

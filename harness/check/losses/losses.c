@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "harness/check/losses/ledger.h"
-#include "histories/jscan.h"
+#include "histories/values/log_call.h"
 
 /* Counts the findings that apply to both sets and queues: unexpected and recovered elements. */
 static void count_element(struct losses *losses, const struct object *object, const struct item *item) {
@@ -71,6 +71,44 @@ static void count_elements(struct losses *losses) {
         ledger_count(losses, DUPLICATED, object, item);
     }
   }
+}
+
+/* ---- Logs: a final read is several polls, which begin at 0 and end with an empty one. ---- */
+
+static void take_final_poll(struct losses *losses, struct object *object, const struct operation *poll,
+                            const struct log_call *call) {
+  struct log_reader reader = log_reader_make(call);
+  bool is_empty = true;
+  while (log_next_key(&reader))
+    while (log_next_entry(&reader)) {
+      struct item *item = ledger_item(losses, object, reader.value);
+      item->repeated |= item->seen++ > 0 && item->seen_at != (uint32_t)reader.offset;
+      item->seen_at = (uint32_t)reader.offset;
+      is_empty = false;
+    }
+  if (poll->outcome == OUTCOME_OK)
+    object->empty = is_empty ? poll : object->empty;
+  else if (object->empty && text_equal(operation_input(object->empty), operation_input(poll)))
+    object->empty = NULL; /* The node was still behind, and then failed. */
+}
+
+static void count_logs(struct losses *losses) {
+  const struct history *history = losses->history;
+  struct log_call call;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    if (log_call_read(at, &call) || call.is_step)
+      continue;
+    struct object *object = ledger_object(losses, call.key);
+    if (call.function == LOG_APPEND)
+      ledger_write(ledger_item(losses, object, call.value), at);
+    else if (call.function == LOG_POLL && is_final(losses, at))
+      take_final_poll(losses, object, at, &call);
+  }
+  for (size_t i = 0; i < losses->object_count; i++)
+    for (struct item *item = ledger_item_at(losses, losses->objects[i].first_item); item;
+         item = ledger_item_at(losses, item->next))
+      item->lost = item->seen == 0 && item->acknowledged_at != 0 && losses->objects[i].empty;
+  count_elements(losses);
 }
 
 /* ---- Queues and stacks ---- */
@@ -393,6 +431,10 @@ static bool count_model(struct losses *losses) {
   case MODEL_LIST_APPEND:
     losses_take_transactions(losses);
     count_elements(losses);
+    break;
+  case MODEL_LOG:
+  case MODEL_AT_LEAST_ONCE_LOG:
+    count_logs(losses);
     break;
   case MODEL_QUEUE:
   case MODEL_UNORDERED_QUEUE:

@@ -2,6 +2,7 @@
 #include "harness/cluster/version.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #include "harness/common/help_texts.h"
 #include "harness/common/stops.h"
 #include "harness/store/timeline/groups.h"
+#include "histories/values/log_call.h"
 
 /* These three timeouts are multiplied by the time-scale of the description. */
 #define ANSWER_WITHIN_NS (2 * NS_PER_S)
@@ -100,6 +102,8 @@ static const struct smoke_request requests[] = {
      "[[\"w\",\"k1\",2],[\"r\",\"k1\",2],[\"w\",\"k2\",3]]", false},
     {"rw-register", "txn", NULL, "[[\"r\",\"k1\",null],[\"r\",\"k2\",null],[\"r\",\"k4\",null]]",
      "[[\"r\",\"k1\",2],[\"r\",\"k2\",3],[\"r\",\"k4\",null]]", true},
+    {"log", "append", "\"k3\"", "6", NULL, false},
+    {"log", "poll", "\"k2\"", "0", "[]", true},
     {"stack", "push", "\"k1\"", "1", NULL, false},
     {"stack", "push", "\"k1\"", "2", NULL, false},
     {"stack", "pop", "\"k1\"", NULL, "2", false},
@@ -226,11 +230,25 @@ static bool same(const char *answer, const char *expected) {
   return equal;
 }
 
+/* A poll may return only the first of the expected entries. */
+static bool is_first_entry(const char *answer, const char *expected) {
+  json_t *some = json_loads(answer, 0, NULL), *all = json_loads(expected, 0, NULL);
+  const bool is_first =
+      json_array_size(all) > 0
+          ? json_array_size(some) == 1 && json_equal(json_array_get(some, 0), json_array_get(all, 0))
+          : json_array_size(some) == 0;
+  json_decref(some);
+  json_decref(all);
+  return is_first;
+}
+
 /* Returns true if a result is acceptable. A replica may refuse a read, but must not return a wrong value. */
 static bool is_right(const struct operation *call, size_t node, const struct smoke_request *question) {
   if (question->everywhere && node > 0 && call->outcome == OUTCOME_FAIL)
     return true;
-  return call->outcome == OUTCOME_OK && (!question->expected || same(answer_of(call), question->expected));
+  return call->outcome == OUTCOME_OK &&
+         (!question->expected || same(answer_of(call), question->expected) ||
+          (strcmp(question->function, "poll") == 0 && is_first_entry(answer_of(call), question->expected)));
 }
 
 /* Repeats a request until the result is correct or `within_ns` has passed, and prints the outcome. Returns
@@ -246,7 +264,8 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
          time_monotonic_ns() - began_ns < within_ns);
   const bool supported = call->answer->code != ANSWER_UNSUPPORTED,
              right = is_right(call, node, question) || !supported;
-  const bool shows_value = question->expected || call->outcome != OUTCOME_OK;
+  const bool shows_value =
+      question->expected || strcmp(question->function, "append") == 0 || call->outcome != OUTCOME_OK;
   printf("%-6s n%d  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", call->node, question->function,
          question->key ?: "", question->key && question->value ? " " : "",
          question->value ? question->value : "", outcomes[call->outcome],
@@ -264,11 +283,73 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
   return supported;
 }
 
+/* Returns false if the client does not support the request. */
+static bool try_at_nodes(struct trial *trial, const struct smoke_request *question, bool is_first) {
+  bool is_supported = true;
+  for (size_t node = 0; node < (question->everywhere ? trial->nodes : 1) && !trial->failure[0]; node++)
+    is_supported &= try_request(trial, node, question, trial_time_limit_ns(trial, is_first));
+  return is_supported;
+}
+
+static char *only_step(const json_t *steps, size_t index) {
+  json_t *one = json_pack("[O]", json_array_get(steps, index));
+  char *text = one ? json_dumps(one, JSON_COMPACT) : NULL;
+  json_decref(one);
+  return text;
+}
+
+/* Sends each step of an unsupported transaction alone, so that the later requests find what they expect. */
+static void try_steps(struct trial *trial, const struct smoke_request *question) {
+  json_t *steps = json_loads(question->value, 0, NULL),
+         *results = json_loads(question->expected ?: "", 0, NULL);
+  bool is_supported = json_array_size(steps) > 1;
+  for (size_t i = 0; i < json_array_size(steps) && is_supported; i++) {
+    char *step = only_step(steps, i), *result = only_step(results, i);
+    is_supported = try_at_nodes(trial,
+                                &(struct smoke_request){question->model, question->function, NULL, step,
+                                                        result, question->everywhere},
+                                false);
+    free(step);
+    free(result);
+  }
+  if (!is_supported && !trial->failure[0])
+    snprintf(trial->failure, sizeof trial->failure,
+             "the model %s needs its transactions of one step, but the client does not support them",
+             question->model);
+  json_decref(steps);
+  json_decref(results);
+}
+
+/* Appends twice, and polls before, between and after the two offsets. */
+static void try_log(struct trial *trial) {
+  int64_t ends[2];
+  char from[24], expected[80];
+  for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
+    try_at_nodes(trial, &(struct smoke_request){"log", "append", "\"k1\"", i == 0 ? "7" : "8"}, false);
+    ends[i] = log_end_of(text_of("append"),
+                         operation_output(&trial->history->operations[trial->history->count - 1]));
+  }
+  const struct smoke_request poll = {"log", "poll", "\"k1\"", from, expected, true};
+  for (size_t first = 0; first <= ARRAY_SIZE(ends) && ends[0] > 0 && ends[1] > 0; first++) {
+    snprintf(from, sizeof from, "%" PRId64, first > 0 ? ends[first - 1] : 0);
+    if (first == 0)
+      snprintf(expected, sizeof expected, "[[%" PRId64 ",7],[%" PRId64 ",8]]", ends[0] - 1, ends[1] - 1);
+    else
+      snprintf(expected, sizeof expected, first == 1 ? "[[%" PRId64 ",8]]" : "[]", ends[1] - 1);
+    try_at_nodes(trial, &poll, false);
+  }
+}
+
+/* Both models of logs have the same requests. */
+static bool is_for(const struct smoke_request *question, const char *model) {
+  return strcmp(question->model, model_traits(text_of(model))->family == LOG_FAMILY ? "log" : model) == 0;
+}
+
 /* Returns the model's last read that is sent to every node, or NULL if the model has none. */
 static const struct smoke_request *last_read(const char *model) {
   const struct smoke_request *read = NULL;
   for (size_t i = 0; i < ARRAY_SIZE(requests); i++)
-    if (requests[i].everywhere && strcmp(requests[i].model, model) == 0)
+    if (requests[i].everywhere && is_for(&requests[i], model))
       read = &requests[i];
   return read;
 }
@@ -285,18 +366,20 @@ static void try_functions(struct trial *trial) {
   bool first = true, changed = true;
   for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
     struct smoke_request asked = requests[i], *question = &asked;
-    if (strcmp(question->model, system->model) != 0)
+    if (!is_for(question, system->model))
       continue;
     if (!changed && question->key && strcmp(question->key, "\"k1\"") == 0)
       question->expected = NULL;
-    const size_t nodes = question->everywhere ? trial->nodes : 1;
-    for (size_t node = 0; node < nodes && !trial->failure[0]; node++)
-      if (!try_request(trial, node, question, trial_time_limit_ns(trial, first)))
-        changed = changed && question->everywhere;
+    const bool is_supported = try_at_nodes(trial, question, first);
+    changed &= is_supported || question->everywhere;
+    if (!is_supported && system_has_transactions(system))
+      try_steps(trial, question);
     if (first)
       trial_end_unless_served(trial);
     first = false;
   }
+  if (model_traits(text_of(system->model))->family == LOG_FAMILY && !trial->failure[0])
+    try_log(trial);
   if (trial->supported == 0 && !trial->failure[0])
     snprintf(trial->failure, sizeof trial->failure,
              "the client supports no function of the model %s that changes data", system->model);
@@ -307,7 +390,7 @@ static void try_functions(struct trial *trial) {
 static void try_functions_without_nodes(struct trial *trial) {
   const struct smoke_request *asked[2] = {NULL, NULL};
   for (size_t i = 0; i < ARRAY_SIZE(requests); i++)
-    if (strcmp(requests[i].model, trial->settings.system->model) == 0)
+    if (is_for(&requests[i], trial->settings.system->model))
       asked[asked[0] != NULL] = &requests[i];
   assert(asked[1]);
   for (size_t i = 0; i < ARRAY_SIZE(asked); i++) {

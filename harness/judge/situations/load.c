@@ -64,7 +64,8 @@ static bool is_shape_essential(const struct census *census, const struct shape *
   case SHAPE_NEEDS_RESULT:
     return counts->ok > 0 || counts->refused == 0;
   case SHAPE_NEEDS_OK_IF_BUSY:
-    return is_expected(census, counts->sent - counts->final_ok - counts->errors_at_start);
+    return is_expected(census,
+                       counts->sent - counts->final_ok - counts->errors_at_start - counts->unsupported);
   default:
     return false;
   }
@@ -143,6 +144,8 @@ static int64_t count_successes(const struct traffic *traffic, const char *shapes
 
 void count_removals(struct census *census) {
   const int64_t count = count_successes(census->evidence->traffic, " delete dequeue pop ");
+  if (census->settings->consistency.level == CONSISTENCY_LOG)
+    return;
   census_add(census, (struct situation_row){count, 1, .is_optional = true},
              "no delete succeeded, so data that returns after a restore stays hidden%s",
              strcmp(census->settings->cluster.system->model, "key-value") == 0
@@ -156,6 +159,7 @@ void count_non_idempotent(struct census *census) {
                                                       [MODEL_UNORDERED_QUEUE] = " enqueue ",
                                                       [MODEL_STACK] = " push ",
                                                       [MODEL_COUNTER] = " add ",
+                                                      [MODEL_LOG] = " append ",
                                                       [MODEL_VERSIONED_KEY_VALUE] = " put ",
                                                       [MODEL_LIST_APPEND] = " txn:append-only txn:mixed "};
   const char *own = shapes[model_named(text_of(census->settings->cluster.system->model))];

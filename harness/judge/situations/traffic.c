@@ -105,6 +105,8 @@ static unsigned relations_of_read(const struct pass *pass, const struct key_stat
   bool is_identified = false;
   for (uint32_t number; pass->writes && found != possible && take_last_number(&value, &number);) {
     const struct recent_write *write = &pass->writes[number % RECENT_WRITES];
+    if (pass->model->family == LOG_FAMILY)
+      take_last_number(&value, &(uint32_t){0}); /* The entry's offset */
     is_identified |= write->number <= number;
     if (write->position != 0 && write->number == number)
       found |= relation_to(pass, &pass->history->operations[write->position - 1]);

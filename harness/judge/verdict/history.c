@@ -131,7 +131,8 @@ static void describe_pass(const struct run_evidence *evidence, bool is_lead, str
   else if (level.level == CONSISTENCY_WRITES)
     entry_append(entry, "the final read found no loss, but other reads were not checked");
   else if (consistency_is_invariant(level))
-    entry_append(entry, "no violation among %s operations, whose order was not checked", COUNT_TEXT(checked));
+    entry_append(entry, "no violation among %s operations%s", COUNT_TEXT(checked),
+                 level.level == CONSISTENCY_LOG ? "" : ", whose order was not checked");
   else
     entry_append(entry, "one order%s of all %s checked operations explains every answer",
                  consistency_has_sessions(level) ? " per key" : "", COUNT_TEXT(checked));

@@ -1,0 +1,13 @@
+/* logs.h: decides a history of the model log (docs/reference/logs.md).
+ *
+ * Offsets name the order of each log, so nothing is searched. index.c collects what each offset holds and
+ * what each poll covered, logs.c applies the rules to that, and example.c explains a finding. */
+#ifndef ASSAY_CHECKER_LOGS_LOGS_H
+#define ASSAY_CHECKER_LOGS_LOGS_H
+
+#include "checker/checker.h"
+
+int check_logs(const struct history *history, const struct check_options *options,
+               struct check_result *result, struct error *error);
+
+#endif
