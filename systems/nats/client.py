@@ -1,4 +1,4 @@
-"""Client for NATS JetStream. A register is a subject, and its value is the last message of that subject."""
+"""Client for NATS JetStream. Each key is a subject. A register's value is its last message, and a log's offsets are the stream's."""
 
 import base64
 import json
@@ -9,6 +9,9 @@ import time
 from typing import Any
 
 STREAM = "ASSAY"
+IS_LOG = os.environ.get("ASSAY_WORKLOAD") == "log"
+POLL_ENTRIES = 10
+WRITES = ("write", "append")
 NO_MESSAGE = 10037
 NO_STREAM = 10059
 NO_RESPONDERS = {"description": "no responders"}  # The server found no subscriber, and delivered nothing.
@@ -68,7 +71,7 @@ def create_stream(connection: Connection) -> Any:
         "name": STREAM,
         "subjects": ["assay.*"],
         "num_replicas": len(os.environ["NODES"].split()),
-        "max_msgs_per_subject": 1,
+        "max_msgs_per_subject": -1 if IS_LOG else 1,
         "retention": "limits",
         "storage": "file",
         "discard": "old",
@@ -82,10 +85,17 @@ def create_stream(connection: Connection) -> Any:
 
 def write(connection: Connection, key: str, value: int) -> dict[str, Any]:
     """A refusal has "seq" too. It may come from one replica while the others have stored the message."""
-    error = connection.request(f"assay.{key}", str(value)).get("error")
+    response = connection.request(f"assay.{key}", str(value))
+    error = response.get("error")
     if error is None:
-        return {"type": "ok"}
+        return {"type": "ok", "value": response["seq"]} if IS_LOG else {"type": "ok"}
     return {"type": "fail" if error is NO_RESPONDERS else "info", "error": error.get("description", str(error))}
+
+
+def refuse_read(connection: Connection, error: dict[str, Any]) -> dict[str, Any]:
+    if error.get("err_code") == NO_STREAM:  # as applications do
+        create_stream(connection)
+    return {"type": "fail", "error": error.get("description", str(error))}
 
 
 def read(connection: Connection, key: str) -> dict[str, Any]:
@@ -95,16 +105,31 @@ def read(connection: Connection, key: str) -> dict[str, Any]:
         return {"type": "ok", "value": int(base64.b64decode(response["message"]["data"]))}
     if error.get("err_code") == NO_MESSAGE:
         return {"type": "ok", "value": None}
-    if error.get("err_code") == NO_STREAM:  # as applications do
-        create_stream(connection)
-    return {"type": "fail", "error": error.get("description", str(error))}
+    return refuse_read(connection, error)
+
+
+def poll(connection: Connection, key: str, offset: int) -> dict[str, Any]:
+    entries: list[list[int]] = []
+    while len(entries) < POLL_ENTRIES:
+        query = {"seq": max(offset, 1), "next_by_subj": f"assay.{key}"}
+        response = connection.request(f"$JS.API.STREAM.MSG.GET.{STREAM}", json.dumps(query))
+        error = response.get("error")
+        if error is not None and (entries or error.get("err_code") == NO_MESSAGE):
+            break
+        if error is not None:
+            return refuse_read(connection, error)
+        entries.append([response["message"]["seq"], int(base64.b64decode(response["message"]["data"]))])
+        offset = entries[-1][0] + 1
+    return {"type": "ok", "value": entries}
 
 
 def perform(connection: Connection, operation: dict[str, Any]) -> dict[str, Any]:
-    if operation["f"] == "write":
+    if operation["f"] in WRITES:
         return write(connection, operation["key"], operation["value"])
     if operation["f"] == "read":
         return read(connection, operation["key"])
+    if operation["f"] == "poll":
+        return poll(connection, operation["key"], operation["value"])
     return {"type": "unsupported"}
 
 
@@ -119,7 +144,7 @@ def serve() -> None:
             sent = True
             outcome = perform(connection, operation)
         except OSError as error:
-            outcome = {"type": "info" if sent and operation["f"] == "write" else "fail", "error": str(error)}
+            outcome = {"type": "info" if sent and operation["f"] in WRITES else "fail", "error": str(error)}
             if connection:
                 connection.close()
             connection = None

@@ -1,0 +1,4 @@
+# shellcheck shell=sh
+# Run by `assay system fetch kafka`.
+. "$(dirname "$0")/jars.sh"
+fetch
