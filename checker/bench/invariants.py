@@ -54,6 +54,22 @@ def bank() -> Operations:
         yield "read", {}, dict(balances)
 
 
+def logs(keys: int) -> Operations:
+    """Each process follows every log, so an entry is polled about ten times."""
+    draw = random.Random(1)
+    entries: list[list[list[int]]] = [[] for _ in range(keys)]
+    offsets: dict[tuple[int, int], int] = {}
+    for step in range(OPERATIONS):
+        key = step * keys // OPERATIONS
+        log, start = entries[key], offsets.get((step % PROCESSES, key), 0)
+        if draw.random() < 0.5:
+            log.append([len(log), step])
+            yield "append", {"key": key, "value": step}, len(log) - 1
+        else:
+            offsets[step % PROCESSES, key] = len(log)
+            yield "poll", {"key": key, "value": start}, log[start:]
+
+
 def write(operations: Operations, file: IO[str]) -> None:
     """Writes rounds of concurrent operations as compact JSON lines, the format that is read fastest."""
     index = 0
@@ -84,6 +100,8 @@ def main(assay: str) -> int:
         measure(assay, "counter", "eventual", counter()),
         measure(assay, "counter", "bounds", counter()),
         measure(assay, "bank", "balances", bank()),
+        measure(assay, "one log", "log", logs(1)),
+        measure(assay, "1 000 logs", "log", logs(1000)),
     ]
     return int(max(ratios) >= 1)
 

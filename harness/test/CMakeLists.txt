@@ -32,6 +32,7 @@ foreach(name system client_queries etcd power foreign recorders own_model invari
 endforeach()
 assay_e2e_test(help)
 assay_e2e_test(templates)
+assay_e2e_test(log)
 assay_e2e_test(deadlines)
 assay_e2e_test(long_faults)
 assay_e2e_test(slow_digest)

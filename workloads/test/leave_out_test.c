@@ -109,16 +109,65 @@ Test(leave_out, removes_the_functions_of_several_lists) {
   generator_free(generator);
 }
 
+static size_t count_steps(struct text steps) {
+  size_t count = 0;
+  for (size_t i = 1; i < steps.size; i++)
+    count += steps.data[i] == '[';
+  return count;
+}
+
+Test(leave_out, a_store_with_single_steps_soon_gets_no_others) {
+  for (int i = 0; i < 2; i++) {
+    struct generator *generator = make(NULL, i ? "rw-register" : "list-append", NULL, 1);
+    size_t refused = 0, writes = 0;
+    for (size_t step = 0; step < STEPS; step++) {
+      struct arguments call;
+      if (step % CLIENTS != 1 || !generator_next_cold(generator, 0, 0, &call))
+        generator_next(generator, step % CLIENTS, &call);
+      writes += workload_is_write(&call);
+      refused += count_steps(call.value) > 1;
+      if (count_steps(call.value) > 1)
+        cr_assert_eq(generator_leave_out(generator, &call, NULL), 0);
+    }
+    cr_expect(refused > 0 && refused < 40 && writes > STEPS / 4 && writes < STEPS * 3 / 4, "%zu, %zu",
+              refused, writes);
+    const struct arguments single = {OPERATION_CALL, .function = text_of("txn"),
+                                     .value = text_of("[[\"r\",1,null]]")};
+    cr_expect_eq(generator_leave_out(generator, &single, NULL), ERR_UNSUPPORTED);
+    generator_free(generator);
+  }
+}
+
+Test(leave_out, removes_a_shape_of_transactions) {
+  struct generator *generator = make(NULL, "list-append", (const char *const[]){"txn:mixed", NULL}, 1);
+  size_t longest = 0;
+  for (size_t step = 0; step < STEPS; step++) {
+    const struct arguments call = next(generator, step);
+    cr_assert(!workload_is_write(&call) || !strstr(call.value.data, "\"r\""), "%s", call.value.data);
+    longest = count_steps(call.value) > longest ? count_steps(call.value) : longest;
+  }
+  cr_expect_eq(longest, 4);
+  generator_free(generator);
+}
+
 Test(leave_out, refuses_unknown_and_necessary_names) {
   static const struct {
     const char *model, *list, *message;
   } cases[] = {
-      {NULL, "list,lsit", "unknown name 'lsit'"}, {NULL, "list:parents", "unknown name 'list:parents'"},
-      {NULL, "mkdir:", "unknown name 'mkdir:'"},  {NULL, ":parents", "unknown name ':parents'"},
-      {NULL, "list,,set", "unknown name ''"},     {NULL, "stat", "needs mkdir, create and stat"},
-      {"register", "cas", "has write and read"},  {"cas-register", "write", "keep write"},
-      {"cas-register", "read", "keep read"},      {"key-value", "get,exists", "keep exists"},
-      {"queue", "dequeue", "keep dequeue"},       {"lock", "release", "keep release"},
+      {NULL, "list,lsit", "unknown name 'lsit'"},
+      {NULL, "list:parents", "unknown name 'list:parents'"},
+      {NULL, "mkdir:", "unknown name 'mkdir:'"},
+      {NULL, ":parents", "unknown name ':parents'"},
+      {NULL, "list,,set", "unknown name ''"},
+      {NULL, "stat", "needs mkdir, create and stat"},
+      {"register", "cas", "has write and read"},
+      {"cas-register", "write", "keep write"},
+      {"cas-register", "read", "keep read"},
+      {"key-value", "get,exists", "keep exists"},
+      {"queue", "dequeue", "keep dequeue"},
+      {"lock", "release", "keep release"},
+      {"log", "poll", "keep poll"},
+      {"list-append", "txn:read-only", "can leave out txn:multi-read"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     const struct generator_options options = {.workload = "mixed",

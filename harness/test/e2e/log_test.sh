@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Tests the verdicts on the template's log behind a client that distorts its responses, and on a store with only single steps.
+here=$(cd "$(dirname "$0")" && pwd)
+source "$here/lib.sh"
+needs python3
+cd "$scratch" || exit 1
+export TMPDIR=$scratch
+
+for model in log at-least-once-log list-append; do
+  expect 0 '' "$assay" system new "$model" --model "$model"
+  cp "$here/distort.py" "$model"
+  sed -i 's/answer = perform(server, operation)/answer = __import__("distort").perform(perform, server, operation)/' "$model/client.py"
+done
+run() { "$assay" run --system "./$1" --nemesis none --time 2s --final 0s --clients 6 --client-processes 1 --rate 300 --floor 10 \
+  --request-timeout 1s --store "$store" "${@:2}"; }
+
+BUG=lag expect 0 '^A correct log' run log
+BUG=stuck expect 1 'Not a correct log: divergence' run log
+BUG=tail expect 1 '^Lost data.*lost write' run log
+BUG=repeat expect 1 'poll that goes back' run log
+BUG=repeat expect 0 '^A correct log' run at-least-once-log
+BUG=repeat expect 1 '^WRONG .*poll' "$assay" system try ./log --nodes 1
+BUG=no-offset expect 3 'must return its offset' run log
+
+expect 0 'runs will not use it' "$assay" system try ./list-append
+expect 0 'txn:mixed is unsupported' run list-append
+BUG=cold expect 1 '^Lost data' run list-append
+expect_nothing_left "after the runs"
+finish
