@@ -310,8 +310,8 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
                                 const struct arguments *arguments, enum outcome outcome,
                                 const struct answer *answer, int64_t time_ns, int32_t node,
                                 struct error *error);
-/* Marks all later completions of calls as those of final reads. */
-void history_writer_begin_final(struct history_writer *writer);
+/* Sets whether later completions of calls are marked as those of final reads. */
+void history_writer_mark_final(struct history_writer *writer, bool is_final);
 /* Writes a nemesis event of type "invoke" if `start` is true, and "info" otherwise. `value` is JSON text or
  * NULL. */
 int history_write_nemesis(struct history_writer *writer, bool start, const char *f, const char *value,

@@ -94,8 +94,8 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
   return flush_line(writer, error);
 }
 
-void history_writer_begin_final(struct history_writer *writer) {
-  writer->is_final = true;
+void history_writer_mark_final(struct history_writer *writer, bool is_final) {
+  writer->is_final = is_final;
 }
 
 int history_write_nemesis(struct history_writer *writer, bool start, const char *f, const char *value,

@@ -395,6 +395,7 @@ static void complete(struct client_session *session, const struct reply *given) 
   assert(session->busy);
   struct error error;
   lease_adjust_reply(session, reply);
+  history_writer_mark_final(process->writer, process->final_read && !final_read_still_waits(session, reply));
   if (write_completion(session, reply, now_ns, &error) != 0 || lease_settle(session, reply, &error) != 0 ||
       damage_record_listing(session, reply, &error) != 0) {
     process_fail(process, EXIT_HARNESS, &error);

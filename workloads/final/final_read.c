@@ -8,6 +8,7 @@
  * few operations, however many items there are.
  *
  * A log that ends too early counts as answered, but is polled again until it catches up or the read stalls.
+ * One more round then records where it ends.
  */
 #include "workloads/final/final_read.h"
 
@@ -61,8 +62,10 @@ struct final_read {
   struct node_progress *nodes;
   struct reader_state *readers; /* Indexed by session. */
   size_t reader_count;
-  bool progressed; /* Some item was answered in this round. */
-  bool shared;     /* See node_reads_are_shared(). */
+  bool progressed;    /* Some item was answered in this round. */
+  bool shared;        /* See node_reads_are_shared(). */
+  bool is_behind;     /* Some log ended too early in this round. */
+  bool is_last_round; /* The read has stalled, and waits for no log. */
   bool ended;
   int64_t progress_ns;
   uint64_t pause_ms;
@@ -169,7 +172,7 @@ static void end_round(struct final_read *read);
 static void begin_round(uv_timer_t *timer) {
   struct client_process *process = timer->data;
   struct final_read *read = process->final_read;
-  read->progressed = false;
+  read->progressed = read->is_behind = false;
   for (size_t i = 0; i < read->node_count; i++) {
     read->nodes[i].left = read->item_count;
     read->nodes[i].misses = 0;
@@ -188,7 +191,8 @@ static void end_round(struct final_read *read) {
   const int64_t stalled_ns = time_monotonic_ns() - read->progress_ns;
   const bool stalled =
       stalled_ns > STALL_MIN_NS && stalled_ns > STALL_TIMEOUTS * request_timeout_ns(process->options);
-  if (stalled || !has_work(read)) {
+  read->is_last_round = stalled && read->is_behind && !read->is_last_round;
+  if ((stalled && !read->is_last_round) || !has_work(read)) {
     read->ended = true;
     event_counts(process, "stats");
     report(read);
@@ -307,6 +311,7 @@ static bool take_reply(struct final_read *read, struct client_session *session, 
   if (state == READING_COMPLETE || (state == READING_BEHIND && is_news))
     record_answer(read, node, item);
   if (state == READING_BEHIND) {
+    read->is_behind = true;
     node->items[item] = ITEM_BEHIND;
     node->offsets[item] = reader->reading.offset;
   }
@@ -316,6 +321,12 @@ static bool take_reply(struct final_read *read, struct client_session *session, 
     record_error(node, args, text_of("the node returns more data than was ever written"));
   }
   return state == READING_CONTINUES;
+}
+
+bool final_read_still_waits(const struct client_session *session, const struct reply *reply) {
+  const struct final_read *read = session->process->final_read;
+  return reply->outcome == OUTCOME_OK && !read->is_last_round &&
+         reading_is_behind(&read->readers[session->index].reading, &session->request.args, &reply->answer);
 }
 
 void final_read_answered(struct client_session *session, const struct reply *reply) {
@@ -337,7 +348,6 @@ void final_read_answered(struct client_session *session, const struct reply *rep
 }
 
 void final_read_begin(struct client_process *process) {
-  history_writer_begin_final(process->writer);
   assert(process->busy == 0 && !process->final_read);
   struct final_read *read = xcalloc(1, sizeof *read);
   *read = (struct final_read){.process = process,

@@ -9,6 +9,10 @@
  * end, unless the process stops first. */
 void final_read_begin(struct client_process *process);
 
+/* Returns true if a log ends too early, but its node has time left to catch up. Such a poll is not marked as
+ * final, so that a history which ends here shows no loss. */
+bool final_read_still_waits(const struct client_session *session, const struct reply *reply);
+
 /* Handles the result of the session's operation, which has already been written to the history. */
 void final_read_answered(struct client_session *session, const struct reply *reply);
 

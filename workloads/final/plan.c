@@ -11,6 +11,7 @@
 
 /* Maximum number of operations for reading one working set. The loads build trees of a few dozen paths. */
 #define STEPS_MAX 4096
+/* A log that repeats entries may have this many for each append. */
 #define COPIES_MAX 16
 
 struct read_plan {
@@ -239,19 +240,24 @@ bool reading_is_answer(const struct arguments *arguments, enum outcome outcome, 
       &(struct operation){.arguments = arguments, .answer = answer, .outcome = outcome});
 }
 
-/* A log that repeats entries may have several for each append. */
+bool reading_is_behind(const struct reading *reading, const struct arguments *poll,
+                       const struct answer *answer) {
+  if (reading->plan->ends.count == 0)
+    return false;
+  const struct log_end *end =
+      hash_table_find(&reading->plan->ends, sizeof *end, checksum(poll->key.data, poll->key.size));
+  return end && reading->offset < end->offset && log_end_of(poll->function, answer->value) <= reading->offset;
+}
+
 static enum reading_state learn_poll(struct reading *reading, const struct answer *answer) {
-  const struct read_plan *plan = reading->plan;
   const struct arguments poll = reading_next(reading);
   const int64_t offset = log_end_of(poll.function, answer->value);
-  if (offset > reading->offset) {
-    reading->offset = offset;
-    return ++reading->drained > COPIES_MAX * generator_largest_set(plan->generator) ? READING_ENDLESS
-                                                                                    : READING_CONTINUES;
-  }
-  const struct log_end *end =
-      hash_table_find(&plan->ends, sizeof *end, checksum(poll.key.data, poll.key.size));
-  return end && reading->offset < end->offset ? READING_BEHIND : READING_COMPLETE;
+  if (offset <= reading->offset)
+    return reading_is_behind(reading, &poll, answer) ? READING_BEHIND : READING_COMPLETE;
+  reading->offset = offset;
+  return ++reading->drained > COPIES_MAX * generator_largest_set(reading->plan->generator)
+             ? READING_ENDLESS
+             : READING_CONTINUES;
 }
 
 enum reading_state reading_learn(struct reading *reading, enum outcome outcome, const struct answer *answer) {

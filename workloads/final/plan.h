@@ -67,6 +67,10 @@ struct arguments reading_probe(struct reading *reading);
 /* Returns true if the outcome of `arguments` reports the state: an ok, or an error such as "not-found". */
 bool reading_is_answer(const struct arguments *arguments, enum outcome outcome, const struct answer *answer);
 
+/* Returns true if this successful poll would leave the reading as READING_BEHIND. */
+bool reading_is_behind(const struct reading *reading, const struct arguments *poll,
+                       const struct answer *answer);
+
 /* Records the result of the operation from reading_next(). reading_is_answer() must hold for it. */
 enum reading_state reading_learn(struct reading *reading, enum outcome outcome, const struct answer *answer);
 

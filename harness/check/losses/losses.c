@@ -86,10 +86,7 @@ static void take_final_poll(struct losses *losses, struct object *object, const 
       item->seen_at = (uint32_t)reader.offset;
       is_empty = false;
     }
-  if (poll->outcome == OUTCOME_OK)
-    object->empty = is_empty ? poll : object->empty;
-  else if (object->empty && text_equal(operation_input(object->empty), operation_input(poll)))
-    object->empty = NULL; /* The node was still behind, and then failed. */
+  object->empty = is_empty ? poll : object->empty;
 }
 
 static void count_logs(struct losses *losses) {
@@ -101,7 +98,7 @@ static void count_logs(struct losses *losses) {
     struct object *object = ledger_object(losses, call.key);
     if (call.function == LOG_APPEND)
       ledger_write(ledger_item(losses, object, call.value), at);
-    else if (call.function == LOG_POLL && is_final(losses, at))
+    else if (call.function == LOG_POLL && at->outcome == OUTCOME_OK && at->is_final)
       take_final_poll(losses, object, at, &call);
   }
   for (size_t i = 0; i < losses->object_count; i++)

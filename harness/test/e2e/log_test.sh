@@ -15,6 +15,14 @@ run() { "$assay" run --system "./$1" --nemesis none --time 2s --final 0s --clien
   --request-timeout 1s --store "$store" "${@:2}"; }
 
 BUG=lag expect 0 '^A correct log' run log
+# The history must not show a loss at any moment of that wait.
+history=$(ls "$store"/log/*/history.jsonl* | head -n 1)
+"$assay" export --format lines "$history" >lag.jsonl 2>/dev/null
+waited=$(awk '/"final":true/ { began = 1 } began && /"type":"ok"/ && !/"final":true/ { line = NR } END { print line }' lag.jsonl)
+[ -n "$waited" ] || fail "the final read did not wait"
+head -n "${waited:-0}" lag.jsonl >cut.jsonl
+"$assay" check cut.jsonl >cut.log 2>&1
+[ $? -ne 1 ] || fail "a delay counts as a loss: $(cat cut.log)"
 BUG=stuck expect 1 'Not a correct log: divergence' run log
 BUG=tail expect 1 '^Lost data.*lost write' run log
 BUG=repeat expect 1 'poll that goes back' run log
