@@ -279,7 +279,8 @@ static const char *take_answer(struct adapter_program *program, const struct par
     return problem;
   if (call->log_function.data && types[i].outcome == OUTCOME_OK &&
       log_end_of(call->log_function, response->value) < 0)
-    return function_answers(call->log_function) ? LOG_ENTRIES_FORM " from 0" : LOG_OFFSET_FORM " from 0";
+    return function_answers(call->log_function) ? LOG_ENTRIES_FORM " from 0"
+                                                : LOG_OFFSET_FORM " and not negative";
   if (!program->answered)
     note_first_answer(program);
   call->named_node = find_node(program->adapter, response->node);

@@ -31,8 +31,8 @@ struct example {
   bool *keep; /* By operation */
 };
 
-static bool is_named(const struct log_sighting *sighting, int64_t offset) {
-  return sighting->operation != NONE && sighting->offset == offset;
+static bool is_named(const struct log_observation *observation, int64_t offset) {
+  return observation->operation != NONE && observation->offset == offset;
 }
 
 /* Returns the position of an operation in the counterexample. */
@@ -104,7 +104,7 @@ static struct operation_label label_of(const struct example *example, uint32_t o
 
 static char *explanation_of(const struct example *example, enum log_flaw flaw) {
   const struct log_finding *finding = example->finding;
-  const struct log_sighting *blamed = &finding->blamed, *other = &finding->other;
+  const struct log_observation *blamed = &finding->blamed, *other = &finding->other;
   const struct operation_label one = label_of(example, blamed->operation),
                                two = label_of(example, other->operation);
   const struct excerpt value = excerpt_of(blamed->value), other_value = excerpt_of(other->value);
@@ -133,8 +133,7 @@ static char *explanation_of(const struct example *example, enum log_flaw flaw) {
     bytes_append_format(&text, "\nNo %spoll returned that entry.",
                         example->index->has_final_read ? "final " : "");
   else if (flaw == LOG_DIVERGED)
-    bytes_append_format(&text,
-                        "\nAn earlier final poll returned that entry, so a replica has not caught up.");
+    bytes_append_format(&text, "\nAnother final poll returned that entry, so a replica has not caught up.");
   return (char *)text.data;
 }
 

@@ -49,7 +49,7 @@ uint32_t log_number(struct log_index *index, struct text key) {
   const uint32_t known = index->keys.count, number = text_table_add(&index->keys, name);
   if (number == known) {
     ARRAY_MAKE_ROOM(index->logs, known, index->log_capacity);
-    index->logs[number] = (struct log){.key = key, .last_end = NONE};
+    index->logs[number] = (struct log){.key = key};
   }
   return number;
 }
@@ -74,13 +74,13 @@ uint32_t log_rank(const struct log *log, int64_t offset) {
   return COUNT_WHILE(i, log->count, log->entries[i].offset < offset);
 }
 
-struct log_sighting log_witness(const struct log_index *index, const struct log_entry *entry) {
+struct log_observation log_witness(const struct log_index *index, const struct log_entry *entry) {
   const struct operation *operations = index->history->operations;
   assert(entry->is_acknowledged || entry->poll != NONE);
   const bool is_append = entry->is_acknowledged &&
                          (entry->poll == NONE ||
                           operations[entry->append].complete_event < operations[entry->poll].complete_event);
-  return (struct log_sighting){is_append ? entry->append : entry->poll, entry->offset, entry->value};
+  return (struct log_observation){is_append ? entry->append : entry->poll, entry->offset, entry->value};
 }
 
 void log_report(struct log_index *index, enum log_flaw flaw, struct log_finding finding) {
@@ -89,9 +89,9 @@ void log_report(struct log_index *index, enum log_flaw flaw, struct log_finding 
 }
 
 static void report_conflict(struct log_index *index, uint32_t log, struct log_entry *entry,
-                            struct log_sighting rival) {
+                            struct log_observation second) {
   if (!entry->is_contested)
-    log_report(index, LOG_CONFLICT, (struct log_finding){log, rival, log_witness(index, entry), {NONE}});
+    log_report(index, LOG_CONFLICT, (struct log_finding){log, second, log_witness(index, entry), {NONE}});
   entry->is_contested = true;
 }
 
@@ -160,7 +160,8 @@ static void settle_appends(struct log_index *index, uint32_t number) {
 static uint32_t begin_consumer(struct indexing *work, int64_t process, uint32_t rewind, bool is_subscribed) {
   ARRAY_MAKE_ROOM(work->consumers, work->consumer_count, work->consumer_capacity);
   work->consumers[work->consumer_count] = (struct consumer){rewind, NONE, is_subscribed};
-  return *key_table_place(&work->consumer_of, (uint64_t)process) = work->consumer_count++;
+  *key_table_place(&work->consumer_of, (uint64_t)process) = work->consumer_count;
+  return work->consumer_count++;
 }
 
 static uint32_t consumer_of(struct indexing *work, int64_t process) {
@@ -173,7 +174,8 @@ static struct cursor *cursor_of(struct indexing *work, uint32_t consumer, uint32
   uint32_t *place = key_table_place(&work->cursor_of, (uint64_t)consumer << 32 | log);
   if (*place == NONE) {
     ARRAY_MAKE_ROOM(work->cursors, work->cursor_count, work->cursor_capacity);
-    work->cursors[ *place = work->cursor_count++] = (struct cursor){0, consumer, log, NONE};
+    *place = work->cursor_count++;
+    work->cursors[*place] = (struct cursor){0, consumer, log, NONE};
   }
   return &work->cursors[*place];
 }
@@ -233,11 +235,11 @@ static struct log_entry *entry_at(struct log_index *index, struct log *log, cons
 static bool take_entries(struct log_index *index, struct log_reader *reader, struct log_span *span) {
   const struct operation *operations = index->history->operations;
   struct log *log = &index->logs[span->log];
-  struct log_sighting previous = log_anchor(span);
+  struct log_observation previous = log_anchor(span);
   bool went_back = index->redelivers;
-  uint32_t guess = NONE;
+  uint32_t guess = NONE, *end = span->is_final ? log_end_at(log, &operations[span->poll]) : NULL;
   while (log_next_entry(reader)) {
-    const struct log_sighting seen = {span->poll, reader->offset, reader->value};
+    const struct log_observation seen = {span->poll, reader->offset, reader->value};
     struct log_entry *entry = entry_at(index, log, reader, guess);
     guess = (uint32_t)(entry - log->entries) + 1;
     if (text_equal(entry->value, seen.value) || canonical_equal(entry->value, seen.value)) {
@@ -248,8 +250,8 @@ static bool take_entries(struct log_index *index, struct log_reader *reader, str
     } else {
       report_conflict(index, span->log, entry, seen);
     }
-    if (span->is_final && log->last_end != NONE && seen.offset >= index->spans[log->last_end].from)
-      log->last_end = NONE;
+    if (end && *end != NONE && seen.offset >= index->spans[*end].from)
+      *end = NONE;
     if (span->is_adrift && span->count == 0)
       span->from = span->end = seen.offset;
     if (seen.offset >= span->end) {
@@ -270,9 +272,9 @@ static void take_poll_without_result(struct indexing *work, const struct operati
   struct log_index *index = work->index;
   if (call->has_offset) {
     const uint32_t number = log_number(index, call->key);
-    struct log *log = &index->logs[number];
-    if (log->last_end != NONE && index->spans[log->last_end].from == call->offset)
-      log->last_end = NONE;
+    uint32_t *end = log_end_at(&index->logs[number], poll);
+    if (*end != NONE && index->spans[*end].from == call->offset)
+      *end = NONE;
   } else if (poll->outcome != OUTCOME_FAIL) {
     const uint32_t before = consumer_of(work, poll->process);
     begin_consumer(work, poll->process, NONE, work->consumers[before].is_subscribed);
@@ -312,7 +314,7 @@ static const char *take_poll(struct indexing *work, uint32_t position, const str
     consumer->empty_poll = has_entries ? NONE : consumer->empty_poll;
     if (span.count == 0) {
       if (is_final && !has_entries && !call->is_step && !span.is_adrift)
-        index->logs[log].last_end = add_span(index, span);
+        *log_end_at(&index->logs[log], poll) = add_span(index, span);
       cursor->anchor = call->has_offset ? NONE : cursor->anchor;
       continue;
     }
@@ -344,8 +346,9 @@ static int take_calls(struct indexing *work, bool takes_appends, struct error *e
     struct log_call call;
     const char *problem = log_call_read(&history->operations[i], &call);
     work->index->has_steps |= call.is_step;
+    work->last_append = takes_appends ? i : work->last_append;
     if (!problem && function == LOG_APPEND)
-      problem = take_append(work->index, work->last_append = i, &call);
+      problem = take_append(work->index, i, &call);
     else if (!problem && function == LOG_POLL)
       problem = take_poll(work, i, &call);
     else if (!problem && function != LOG_IGNORED)
@@ -383,6 +386,7 @@ void log_index_free(struct log_index *index) {
   for (struct log *log = index->logs; log < index->logs + index->keys.count; log++) {
     free(log->entries);
     key_table_free(&log->appends);
+    key_table_free(&log->ends);
   }
   free(index->logs);
   free(index->spans);

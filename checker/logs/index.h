@@ -34,8 +34,8 @@ struct log {
   uint32_t acknowledged;    /* While polls are read: the entries that are sorted already */
   struct key_table offsets; /* While polls are read: the other entries */
   struct key_table appends; /* By a hash of the value */
-  uint32_t
-      last_end; /* The last empty span of a final poll of this key, unless a retry failed or got further */
+  struct key_table
+      ends; /* By node: its last empty span of a final poll, unless a retry failed or got further */
 };
 
 /* The kinds of violation. The first that a history has is the one to report. */
@@ -55,7 +55,7 @@ enum log_flaw {
 };
 
 /* An operation that shows a value at an offset. */
-struct log_sighting {
+struct log_observation {
   uint32_t operation;
   int64_t offset;
   struct text value;
@@ -63,8 +63,9 @@ struct log_sighting {
 
 struct log_finding {
   uint32_t log;
-  struct log_sighting blamed, other; /* For a span without entries, `blamed` has its `from` and no value. */
-  struct log_sighting anchor;        /* As in struct log_span, with the offset before `from` */
+  struct log_observation blamed,
+      other;                     /* For a span without entries, `blamed` has its `from` and no value. */
+  struct log_observation anchor; /* As in struct log_span, with the offset before `from` */
 };
 
 struct log_index {
@@ -100,10 +101,15 @@ uint32_t log_find_append(struct log_index *index, const struct log *log, struct 
 /* Returns the number of entries before an offset. */
 uint32_t log_rank(const struct log *log, int64_t offset);
 /* Returns the operation that first proved the entry to be at its offset. */
-struct log_sighting log_witness(const struct log_index *index, const struct log_entry *entry);
+struct log_observation log_witness(const struct log_index *index, const struct log_entry *entry);
 
-static inline struct log_sighting log_anchor(const struct log_span *span) {
-  return (struct log_sighting){span->anchor, span->from - (span->from > INT64_MIN)};
+static inline struct log_observation log_anchor(const struct log_span *span) {
+  return (struct log_observation){span->anchor, span->from - (span->from > INT64_MIN)};
+}
+
+/* Returns the node's entry of `ends`. Operations that name no node share one. */
+static inline uint32_t *log_end_at(struct log *log, const struct operation *poll) {
+  return key_table_place(&log->ends, (uint32_t)poll->node);
 }
 
 void log_report(struct log_index *index, enum log_flaw flaw, struct log_finding finding);

@@ -45,8 +45,8 @@ static void check_sources(struct log_index *index, uint32_t number, uint32_t *pl
 }
 
 /* An append that returned no offset has still ended, and without duplicates a poll shows where. */
-static struct log_sighting first_proof(const struct log_index *index, const struct log_entry *entry) {
-  struct log_sighting proof = log_witness(index, entry);
+static struct log_observation first_proof(const struct log_index *index, const struct log_entry *entry) {
+  struct log_observation proof = log_witness(index, entry);
   struct log_call call;
   if (!entry->is_acknowledged && entry->append != NONE && !index->redelivers &&
       index->history->operations[entry->append].outcome == OUTCOME_OK &&
@@ -59,13 +59,13 @@ static struct log_sighting first_proof(const struct log_index *index, const stru
 /* An entry must not precede one that existed before its append began. */
 static void check_real_time(struct log_index *index, uint32_t number) {
   const struct log *log = &index->logs[number];
-  struct log_sighting oldest = {NONE}, oldest_place = {NONE};
+  struct log_observation oldest = {NONE}, oldest_place = {NONE};
   for (uint32_t i = log->count, oldest_event = NONE; i-- > 0;) {
     const struct log_entry *entry = &log->entries[i];
     if (entry->append != NONE && oldest_event != NONE && oldest_event < invocation_of(index, entry->append))
       log_report(index, LOG_LATE,
                  (struct log_finding){number, log_witness(index, entry), oldest, oldest_place});
-    const struct log_sighting proof = first_proof(index, entry);
+    const struct log_observation proof = first_proof(index, entry);
     if (completion_of(index, proof.operation) < oldest_event) {
       oldest_event = completion_of(index, proof.operation);
       oldest = proof;
@@ -88,10 +88,10 @@ static void report_omission(struct log_index *index, const struct log_span *span
       if (!is_own || reader.offset < due->offset)
         continue;
       if (reader.offset == due->offset) {
-        finding.anchor = (struct log_sighting){span->poll, (due++)->offset};
+        finding.anchor = (struct log_observation){span->poll, (due++)->offset};
         continue;
       }
-      finding.blamed = (struct log_sighting){span->poll, reader.offset, reader.value};
+      finding.blamed = (struct log_observation){span->poll, reader.offset, reader.value};
       finding.other = log_witness(index, due);
       const bool is_gone = due->poll == NONE || (span->is_final && !due->is_in_final_read);
       /* An append that began after the poll is reported as out of order. */
@@ -116,19 +116,35 @@ static void check_start(struct log_index *index, const struct log_span *span,
                                     {NONE}});
 }
 
+/* Returns a final poll that has the entry. Only the first divergence needs one. */
+static struct log_observation final_observation(const struct log_index *index, uint32_t log,
+                                                const struct log_entry *entry) {
+  for (uint32_t i = 0; i < index->span_count && index->flaw_counts[LOG_DIVERGED] == 0; i++) {
+    const struct log_span *span = &index->spans[i];
+    if (span->is_final && span->log == log && span->from <= entry->offset && entry->offset < span->end)
+      return (struct log_observation){span->poll, entry->offset};
+  }
+  return (struct log_observation){NONE};
+}
+
 /* Checks a final poll that returned nothing. An entry is due if the load had shown it. */
 static void check_end(struct log_index *index, const struct log_span *span, int64_t furthest) {
-  const struct log *log = &index->logs[span->log];
+  struct log *log = &index->logs[span->log];
   /* Jepsen's consumers may lag until its time limit, so only one that got furthest counts. */
-  if (span->is_shared ? span->from < furthest : log->last_end != span - index->spans)
+  if (span->is_shared ? span->from < furthest
+                      : *log_end_at(log, &index->history->operations[span->poll]) != span - index->spans)
     return;
   for (const struct log_entry *due = log->entries + log_rank(log, span->from);
        due < log->entries + log->count; due++) {
-    const struct log_sighting witness = log_witness(index, due);
+    const struct log_observation witness = log_witness(index, due);
     if ((due->is_acknowledged || due->is_in_load) &&
         completion_of(index, witness.operation) < invocation_of(index, span->poll)) {
       log_report(index, due->is_in_final_read ? LOG_DIVERGED : LOG_SHORT,
-                 (struct log_finding){span->log, {span->poll, span->from}, witness, log_anchor(span)});
+                 (struct log_finding){span->log,
+                                      {span->poll, span->from},
+                                      witness,
+                                      due->is_in_final_read ? final_observation(index, span->log, due)
+                                                            : log_anchor(span)});
       return;
     }
   }
@@ -169,12 +185,16 @@ static void check_spans(struct log_index *index) {
 
 /* ---- The result ---- */
 
-static void count_entries(const struct log_index *index, const uint32_t *places, struct read_counts *counts) {
+/* Returns the number of acknowledged entries that the final read has not returned. */
+static uint32_t count_entries(const struct log_index *index, const uint32_t *places,
+                              struct read_counts *counts) {
+  enum { POLLED = 1, IN_FINAL_READ = 2 };
+  uint8_t *marks = xcalloc(index->history->count + 1, sizeof *marks); /* By append */
+  uint32_t missed = index->appends;
   *counts = (struct read_counts){.reads = index->polls,
                                  .final_reads = index->final_polls,
                                  .elements = index->appends,
                                  .unconfirmed = index->appends};
-  bool *is_polled = xcalloc(index->history->count + 1, sizeof *is_polled);
   for (const struct log *log = index->logs; log < index->logs + index->keys.count; log++) {
     bool is_read = false;
     for (uint32_t i = 0; i < log->count; i++) {
@@ -183,13 +203,18 @@ static void count_entries(const struct log_index *index, const uint32_t *places,
       if (entry->append == NONE)
         continue;
       counts->duplicated += places[entry->append] != i;
-      counts->unconfirmed -= entry->poll != NONE && !is_polled[entry->append] &&
-                             index->history->operations[entry->append].outcome == OUTCOME_OK;
-      is_polled[entry->append] |= entry->poll != NONE;
+      marks[entry->append] |=
+          (entry->poll != NONE ? POLLED : 0) | (entry->is_in_final_read ? IN_FINAL_READ : 0);
     }
     counts->unread_keys += log->count > 0 && !is_read;
   }
-  free(is_polled);
+  for (size_t i = 0; i < index->history->count; i++)
+    if (index->history->operations[i].outcome == OUTCOME_OK) {
+      counts->unconfirmed -= (marks[i] & POLLED) != 0;
+      missed -= (marks[i] & IN_FINAL_READ) != 0;
+    }
+  free(marks);
+  return missed;
 }
 
 static void describe(const struct log_index *index, struct check_result *result) {
@@ -213,12 +238,17 @@ static void describe(const struct log_index *index, struct check_result *result)
   bytes_free(&text);
 }
 
-static void add_warnings(const struct log_index *index, struct check_result *result) {
+static void add_warnings(const struct log_index *index, uint32_t missed, struct check_result *result) {
   if (result->counts.unconfirmed > 0)
     warnings_add(&result->warnings,
                  "no poll returned %" PRIu32
                  " of the acknowledged entries, so they may be lost; record a final read",
                  result->counts.unconfirmed);
+  if (index->has_final_read && missed > 0)
+    warnings_add(&result->warnings,
+                 "the final read did not reach %" PRIu32
+                 " of the acknowledged entries, so they may have been lost after they were polled",
+                 missed);
   if (index->appends_without_offset > 0)
     warnings_add(&result->warnings,
                  "%" PRIu32 " of the acknowledged appends returned no offset, so a poll could skip them",
@@ -234,15 +264,19 @@ static void add_warnings(const struct log_index *index, struct check_result *res
 }
 
 /* Returns why a history without a violation proves too little, or NULL. The caller frees the text. */
-static char *why_vacuous(const struct log_index *index, const struct read_counts *counts) {
+static char *why_vacuous(const struct log_index *index, uint32_t missed, const struct read_counts *counts) {
   struct bytes why = {0};
   if (index->has_final_read && counts->unconfirmed > 0)
-    bytes_append_format(
-        &why, "the final read did not reach %" PRIu32 " of the acknowledged entries, and no other poll did",
-        counts->unconfirmed);
+    bytes_append_format(&why,
+                        "no poll returned %" PRIu32
+                        " of the acknowledged entries, and the final read does not prove them lost",
+                        counts->unconfirmed);
   else if (counts->unconfirmed == counts->elements)
     bytes_append_format(&why, "nothing to check: no poll%s returned an acknowledged entry",
                         index->unrecorded_polls > 0 ? " whose result is in the file" : "");
+  else if (index->has_final_read && missed == counts->elements)
+    bytes_append_format(&why,
+                        "the final read returned no acknowledged entry, and did not show the end of a log");
   else if (counts->unconfirmed > 0 &&
            index->first_unrecorded_ns < index->last_unrecorded_ns - MAELSTROM_GIVES_UP_NS)
     bytes_append_format(
@@ -276,19 +310,19 @@ static void decide(struct log_index *index, struct check_result *result) {
     result->peak_bytes += index->logs[i].count * (sizeof(struct log_entry) + 2 * sizeof(struct key_value));
   }
   check_spans(index);
-  count_entries(index, places, &result->counts);
+  const uint32_t missed = count_entries(index, places, &result->counts);
   free(places);
   result->peak_bytes += index->span_count * sizeof *index->spans;
   result->key_count = index->keys.count;
   for (enum log_flaw flaw = 0; flaw < LOG_FLAWS; flaw++)
     if (index->flaw_counts[flaw] > 0)
       result->verdict = VERDICT_INVALID;
-  if (result->verdict == VERDICT_VALID && (result->explanation = why_vacuous(index, &result->counts)))
+  if (result->verdict == VERDICT_VALID && (result->explanation = why_vacuous(index, missed, &result->counts)))
     result->verdict = VERDICT_VACUOUS;
   else
     describe(index, result);
   if (result->verdict == VERDICT_VALID)
-    add_warnings(index, result);
+    add_warnings(index, missed, result);
 }
 
 int check_logs(const struct history *history, const struct check_options *options,

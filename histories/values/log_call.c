@@ -100,7 +100,7 @@ static const char *read_step(const struct operation *operation, struct text outp
   return NULL;
 }
 
-const char *log_call_read(const struct operation *operation, struct log_call *call) {
+static const char *read_call(const struct operation *operation, struct log_call *call) {
   const struct text input = operation_input(operation), key = operation->arguments->key,
                     output =
                         operation->outcome == OUTCOME_OK ? operation_output(operation) : (struct text){0};
@@ -124,6 +124,12 @@ const char *log_call_read(const struct operation *operation, struct log_call *ca
   return call->function == LOG_APPEND
              ? LOG_OFFSET_FORM
              : "the argument of a poll must be the integer offset at which it begins, or null";
+}
+
+const char *log_call_read(const struct operation *operation, struct log_call *call) {
+  const char *problem = read_call(operation, call);
+  call->has_offset &= call->function != LOG_APPEND || call->offset != -1; /* Kafka's "unknown" */
+  return problem;
 }
 
 struct log_reader log_reader_make(const struct log_call *poll) {

@@ -52,7 +52,7 @@ struct log_reader {
 };
 
 #define LOG_ENTRIES_FORM "a poll must return a list of [offset, entry] pairs with integer offsets"
-#define LOG_OFFSET_FORM "an append must return its offset, which is an integer"
+#define LOG_OFFSET_FORM "an append must return its offset, which is an integer below 2^63 - 1"
 
 struct log_reader log_reader_make(const struct log_call *poll);
 bool log_next_key(struct log_reader *reader);

@@ -24,6 +24,7 @@
 #define PAUSE_MAX_MS 1000
 /* The read gives up after this many request timeouts without progress, but not before STALL_MIN_NS. */
 #define STALL_TIMEOUTS 5
+#define BEHIND_TIMEOUTS 15 /* Replaces STALL_TIMEOUTS while a log is behind. */
 #define STALL_MIN_NS (5 * NS_PER_S)
 
 /* The last result for one item at one node. */
@@ -190,7 +191,8 @@ static void end_round(struct final_read *read) {
     read->nodes[i].empty_rounds++;
   const int64_t stalled_ns = time_monotonic_ns() - read->progress_ns;
   const bool stalled =
-      stalled_ns > STALL_MIN_NS && stalled_ns > STALL_TIMEOUTS * request_timeout_ns(process->options);
+      stalled_ns > STALL_MIN_NS && stalled_ns > (read->is_behind ? BEHIND_TIMEOUTS : STALL_TIMEOUTS) *
+                                                    request_timeout_ns(process->options);
   read->is_last_round = stalled && read->is_behind && !read->is_last_round;
   if ((stalled && !read->is_last_round) || !has_work(read)) {
     read->ended = true;
@@ -307,14 +309,15 @@ static bool take_reply(struct final_read *read, struct client_session *session, 
     return false;
   }
   const enum reading_state state = reading_learn(&reader->reading, reply->outcome, &reply->answer);
-  const bool is_news = node->items[item] == ITEM_UNTRIED || node->offsets[item] != reader->reading.offset;
-  if (state == READING_COMPLETE || (state == READING_BEHIND && is_news))
+  if (state == READING_COMPLETE || (state == READING_BEHIND && node->items[item] == ITEM_UNTRIED))
     record_answer(read, node, item);
   if (state == READING_BEHIND) {
     read->is_behind = true;
     node->items[item] = ITEM_BEHIND;
-    node->offsets[item] = reader->reading.offset;
   }
+  if (state == READING_CONTINUES && reader->reading.offset > 0) /* A long log takes many polls. */
+    read->progress_ns = time_monotonic_ns();
+  node->offsets[item] = reader->reading.offset;
   if (state == READING_ENDLESS) {
     node->items[item] = ITEM_ENDLESS;
     node->misses++;

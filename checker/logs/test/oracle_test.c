@@ -1,4 +1,4 @@
-/* Compares the checker with the rules of docs/reference/logs.md, applied to every pair of sightings. */
+/* Compares the checker with the rules of docs/reference/logs.md, applied to every pair of observations. */
 #include <criterion/criterion.h>
 #include <limits.h>
 
@@ -9,17 +9,17 @@
 
 #define FOR_CALLS(at, sample)                                                                                \
   for (const struct sample_call *at = (sample)->calls; at < (sample)->calls + (sample)->count; at++)
-#define FOR_SIGHTINGS(at)                                                                                    \
-  for (const struct sighting *at = oracle->all; at < oracle->all + oracle->count; at++)
+#define FOR_OBSERVATIONS(at)                                                                                 \
+  for (const struct observation *at = oracle->all; at < oracle->all + oracle->count; at++)
 
-struct sighting {
+struct observation {
   struct pair entry;
   const struct sample_call *by;
 };
 
 struct oracle {
   const struct sample *sample;
-  struct sighting all[SAMPLE_CALLS * SAMPLE_ENTRIES];
+  struct observation all[SAMPLE_CALLS * SAMPLE_ENTRIES];
   int count;
 };
 
@@ -30,12 +30,12 @@ static const struct sample_call *append_of(const struct sample *sample, struct p
   return NULL;
 }
 
-static bool sightings_clash(const struct oracle *oracle) {
-  FOR_SIGHTINGS (one) {
+static bool observations_clash(const struct oracle *oracle) {
+  FOR_OBSERVATIONS (one) {
     const struct sample_call *append = append_of(oracle->sample, one->entry);
     if (!append || append->outcome == OUTCOME_FAIL || one->by->completed < append->invoked)
       return true;
-    FOR_SIGHTINGS (other) {
+    FOR_OBSERVATIONS (other) {
       const bool same_offset = one->entry.offset == other->entry.offset,
                  same_value = one->entry.value == other->entry.value;
       if (one->entry.key == other->entry.key &&
@@ -88,7 +88,7 @@ static int start_of(const struct sample *sample, const struct sample_call *poll,
 }
 
 static bool is_polled(const struct oracle *oracle, struct pair entry) {
-  FOR_SIGHTINGS (at)
+  FOR_OBSERVATIONS (at)
     if (at->by->function == POLL && at->entry.key == entry.key && at->entry.offset == entry.offset)
       return true;
   return false;
@@ -108,7 +108,7 @@ static bool strays(const struct oracle *oracle, const struct sample_call *poll, 
       continue;
     if (next != UNKNOWN && at->offset < next && !oracle->sample->redelivers)
       return true;
-    FOR_SIGHTINGS (passed)
+    FOR_OBSERVATIONS (passed)
       if (passed->entry.key == key && passed->entry.offset < at->offset &&
           (next == UNKNOWN ? !is_polled(oracle, passed->entry) && !follows_doubt(oracle->sample, poll)
                            : passed->entry.offset >= next))
@@ -127,8 +127,10 @@ static bool is_last_word(const struct sample *sample, const struct sample_call *
     if (at->function != POLL || !is_final(sample, at))
       continue;
     const bool got_further = end_of(at, key, from) > from;
-    if (sample->has_steps ? got_further || (at > poll && at->process == poll->process)
-                          : at > poll && at->own.key == key && (got_further || at->count == 0))
+    if (sample->has_steps
+            ? got_further || (at > poll && at->process == poll->process)
+            : at > poll && at->own.key == key && (!sample->has_nodes || at->process == poll->process) &&
+                  (got_further || at->count == 0))
       return false;
   }
   return true;
@@ -137,7 +139,7 @@ static bool is_last_word(const struct sample *sample, const struct sample_call *
 static bool ends_early(const struct oracle *oracle, const struct sample_call *poll, int key) {
   if (!is_final(oracle->sample, poll) || !is_last_word(oracle->sample, poll, key))
     return false;
-  FOR_SIGHTINGS (at)
+  FOR_OBSERVATIONS (at)
     if (at->entry.key == key && at->entry.offset >= start_of(oracle->sample, poll, key) &&
         at->by->completed < poll->invoked &&
         (at->by->function == APPEND || !is_final(oracle->sample, at->by)))
@@ -151,13 +153,14 @@ static bool is_invalid(const struct sample *sample) {
   oracle.count = 0;
   FOR_CALLS (at, sample)
     for (int i = 0; at->outcome == OUTCOME_OK && i < (at->function == APPEND ? 1 : at->count); i++)
-      oracle.all[oracle.count++] = (struct sighting){at->function == APPEND ? at->own : at->entries[i], at};
+      oracle.all[oracle.count++] =
+          (struct observation){at->function == APPEND ? at->own : at->entries[i], at};
   FOR_CALLS (at, sample)
     for (int key = 0; at->function == POLL && at->outcome == OUTCOME_OK && key < SAMPLE_KEYS; key++)
       if ((sample->has_steps || key == at->own.key) &&
           (strays(&oracle, at, key) || ends_early(&oracle, at, key)))
         return true;
-  return sightings_clash(&oracle);
+  return observations_clash(&oracle);
 }
 
 static struct check_result check(const struct history *history) {

@@ -92,7 +92,7 @@ static struct sample_call draw_call(struct server *server) {
   struct sample_call call = {below(random, 2) ? APPEND : POLL, outcomes[below(random, 8)],
                              below(random, PROCESSES)};
   call.own.key = below(random, SAMPLE_KEYS);
-  call.own.offset = below(random, server->ends[call.own.key] + 1);
+  call.own.offset = below(random, server->ends[call.own.key] + 1) + (call.function == APPEND ? 3 : 0);
   call.own.value = 100 + server->sample->count;
   if (server->sample->has_steps && (server->clients[call.process].keys == 0 || below(random, 8) == 0)) {
     call.function = below(random, 6) == 0 ? SUBSCRIBE : ASSIGN;
@@ -121,7 +121,8 @@ static void read_finally(struct server *server, int process) {
 }
 
 void sample_make(struct random *random, struct sample *sample) {
-  struct server server = {random, sample};
+  struct server server = {random, sample, .ends = {3, 3}}; /* Damage must not make an offset -1. */
+  sample->has_nodes = below(random, 2);
   sample->has_steps = below(random, 2);
   sample->redelivers = below(random, 4) == 0;
   sample->count = 0;
@@ -207,6 +208,8 @@ void sample_print(const struct sample *sample, struct bytes *out) {
                           functions[call->function]);
       if (!sample->has_steps)
         bytes_append_format(out, "\"key\":%d,", call->own.key);
+      if (sample->has_nodes)
+        bytes_append_format(out, "\"node\":%d,", call->process + 1);
       if (call->is_final)
         bytes_append_format(out, "\"%s\":true,", sample->has_steps ? "seek-to-beginning?" : "final");
       bytes_append_format(out, "\"value\":");

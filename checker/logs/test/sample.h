@@ -25,6 +25,7 @@ struct sample_call {
 
 struct sample {
   bool has_steps, redelivers;
+  bool has_nodes;                         /* Each process has its own */
   struct sample_call calls[SAMPLE_CALLS]; /* In the order of invocation */
   int count;
 };

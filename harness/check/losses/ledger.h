@@ -32,11 +32,16 @@ struct object {
    * and that did not fail. */
   double settled_sum, acknowledged_sum, possible_sum;
 
-  const struct operation *empty; /* queues and logs: the operation of the final read that found the end */
+  const struct operation *empty; /* queues: the final dequeue that found the queue empty */
   /* For at-least-once queues: bit (node % 64) is set if that node's last dequeue in the final read returned
    * an item. */
   uint64_t undrained;
   uint32_t unknown_dequeues;
+
+  /* For logs: the offset after the last entry that any final poll returned, and whether one found nothing
+   * there. */
+  int64_t read_until;
+  bool is_at_end;
 
   /* For paths. `made` and `removed` are the latest invocation of a creation, and of a removal, that was
    * acknowledged before the final read. Each `may_` field is the latest end of a creation, a rename to this

@@ -75,8 +75,7 @@ static void count_elements(struct losses *losses) {
 
 /* ---- Logs: a final read is several polls, which begin at 0 and end with an empty one. ---- */
 
-static void take_final_poll(struct losses *losses, struct object *object, const struct operation *poll,
-                            const struct log_call *call) {
+static void take_final_poll(struct losses *losses, struct object *object, const struct log_call *call) {
   struct log_reader reader = log_reader_make(call);
   bool is_empty = true;
   while (log_next_key(&reader))
@@ -85,8 +84,10 @@ static void take_final_poll(struct losses *losses, struct object *object, const 
       item->repeated |= item->seen++ > 0 && item->seen_at != (uint32_t)reader.offset;
       item->seen_at = (uint32_t)reader.offset;
       is_empty = false;
+      object->is_at_end &= reader.offset < object->read_until;
+      object->read_until = reader.offset < object->read_until ? object->read_until : reader.offset + 1;
     }
-  object->empty = is_empty ? poll : object->empty;
+  object->is_at_end |= is_empty && call->offset == object->read_until;
 }
 
 static void count_logs(struct losses *losses) {
@@ -99,12 +100,15 @@ static void count_logs(struct losses *losses) {
     if (call.function == LOG_APPEND)
       ledger_write(ledger_item(losses, object, call.value), at);
     else if (call.function == LOG_POLL && at->outcome == OUTCOME_OK && at->is_final)
-      take_final_poll(losses, object, at, &call);
+      take_final_poll(losses, object, &call);
   }
-  for (size_t i = 0; i < losses->object_count; i++)
-    for (struct item *item = ledger_item_at(losses, losses->objects[i].first_item); item;
-         item = ledger_item_at(losses, item->next))
-      item->lost = item->seen == 0 && item->acknowledged_at != 0 && losses->objects[i].empty;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    if (at->outcome != OUTCOME_OK || log_call_read(at, &call) || call.is_step || call.function != LOG_APPEND)
+      continue;
+    struct object *object = ledger_object(losses, call.key);
+    struct item *item = ledger_item(losses, object, call.value);
+    item->lost = item->seen == 0 && (call.offset < object->read_until || object->is_at_end);
+  }
   count_elements(losses);
 }
 

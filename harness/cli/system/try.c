@@ -336,7 +336,7 @@ static void try_log(struct trial *trial) {
       snprintf(expected, sizeof expected, "[[%" PRId64 ",7],[%" PRId64 ",8]]", ends[0] - 1, ends[1] - 1);
     else
       snprintf(expected, sizeof expected, first == 1 ? "[[%" PRId64 ",8]]" : "[]", ends[1] - 1);
-    try_at_nodes(trial, &poll, false);
+    try_at_nodes(trial, &poll, first == 0); /* A replica may lag for the whole start-up. */
   }
 }
 

@@ -37,6 +37,7 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
   const bool has_two_writers = explanation_has_two_writers(story);
   const char *loss = losses_title(evidence->losses, has_two_writers), *anomaly = losses_anomaly(check);
   const char *checked = COUNT_TEXT(evidence->strength->checked_total);
+  const struct operation *blamed = check_result_blamed(check);
   const bool has_final_read = evidence->timeline->final_read.began_ns != 0;
   if (loss || check->weaker.has_loss || (anomaly_is_loss(anomaly) && !evidence->losses))
     entry_append(entry, "%s · ",
@@ -63,6 +64,9 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
               json_object_get(evidence->losses, "reads_lagged")
                   ? "Reads lagged during the load too"
                   : "Another node still returned each lost item");
+  if (blamed && blamed->is_final && check->consistency.level == CONSISTENCY_LOG &&
+      text_equal(operation_output(blamed), text_of("[]")))
+    entry_say(entry, "The final read waited for that entry; raise --settle if a replica may need longer.");
   if (!loss && check->weaker.findings && (check->weaker.has_loss || !has_two_writers))
     entry_say(entry, "%s", check->weaker.findings);
 }

@@ -39,7 +39,8 @@ char *result_remarks(const json_t *result, enum entry_status last, const char *i
       const char *text = shown_lines(reason.text);
       bytes_append_format(&lines, "%s%s: ", indent, labels[status]);
       if (status == IS_UNEXERCISED) /* Its text is a clause with a full stop. */
-        bytes_append_format(&lines, "%s (%.*s).\n", shown(entry->class.text), (int)strlen(text) - 1, text);
+        bytes_append_format(&lines, "%s (%.*s).\n", shown(entry->class.text),
+                            (int)strlen(text) - (*text && text[strlen(text) - 1] == '.'), text);
       else
         bytes_append_format(&lines, "%s\n", text);
     }

@@ -36,8 +36,9 @@ static void append_paragraph(struct bytes *page, const char *text) {
   for (int rows = 0; *text && rows < ROWS_MAX; rows++) {
     size_t size = strnlen(text, WIDTH);
     size += strcspn(text + size, " ");
+    size = strcspn(text, "\n") < size ? strcspn(text, "\n") : size;
     append_line(page, "%.*s", (int)size, text);
-    text += size + strspn(text + size, " ");
+    text += size + strspn(text + size, " \n");
   }
   bytes_append_format(page, *text ? "    …\n\n" : "\n");
 }

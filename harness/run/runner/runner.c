@@ -191,13 +191,15 @@ static int64_t backoff_left_ns(const struct runner *runner) {
 }
 
 /* Returns the idle time before the final read. A level without stale reads needs none, unless a backoff would
- * take up much of the time in which replicas must become equal. */
+ * take up much of the time in which replicas must become equal. The replicas of a log may always lag. */
 static int64_t settle_time_ns(const struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
   const int64_t settle_ns = settings_settle_ns(settings), backoff_ns = backoff_left_ns(runner);
   const bool delays_digests =
       settings->cluster.system->reports_digest && backoff_ns > scaled_ns(runner, OWNER_COMPARE_NS) / 2;
-  return settle_ns > 0 || delays_digests ? backoff_ns + settle_ns : 0;
+  return settle_ns > 0 || delays_digests || settings->consistency.level == CONSISTENCY_LOG
+             ? backoff_ns + settle_ns
+             : 0;
 }
 
 /* Returns the time allowed for recovery. For other systems it includes the clients' startup time, because a

@@ -1,6 +1,7 @@
 """Wraps the template's client for log_test.sh. BUG selects what happens to the responses."""
 
 import os
+import random
 import time
 
 BUG, IS_SECOND = os.environ.get("BUG"), os.environ["NAME"] == "n2"
@@ -24,6 +25,8 @@ def perform(original, server, operation):
     function = operation["f"]
     if function == "txn" and len(operation["value"]) > 1:
         return {"type": "unsupported"}
+    if function == "poll" and "FLAKY" in os.environ and not IS_SECOND and random.random() < 0.3:
+        return {"type": "fail", "error": "flaky"}
     if function == "poll" and BUG == "repeat":
         operation["value"] = max(0, operation["value"] - 1)
     answer = original(server, operation)

@@ -12,7 +12,7 @@ for model in log at-least-once-log list-append; do
   sed -i 's/answer = perform(server, operation)/answer = __import__("distort").perform(perform, server, operation)/' "$model/client.py"
 done
 run() { "$assay" run --system "./$1" --nemesis none --time 2s --final 0s --clients 6 --client-processes 1 --rate 300 --floor 10 \
-  --request-timeout 1s --store "$store" "${@:2}"; }
+  --request-timeout 500ms --store "$store" "${@:2}"; }
 
 BUG=lag expect 0 '^A correct log' run log
 # The history must not show a loss at any moment of that wait.
@@ -24,6 +24,9 @@ head -n "${waited:-0}" lag.jsonl >cut.jsonl
 "$assay" check cut.jsonl >cut.log 2>&1
 [ $? -ne 1 ] || fail "a delay counts as a loss: $(cat cut.log)"
 BUG=stuck expect 1 'Not a correct log: divergence' run log
+# The other nodes have every entry, even if some of their polls fail.
+BUG=stuck FLAKY=yes run log </dev/null >flaky.log 2>&1 && fail "a stuck replica passes"
+! grep -E '^Lost|read lacks' flaky.log || fail "a stuck replica counts as a loss"
 BUG=tail expect 1 '^Lost data.*lost write' run log
 BUG=repeat expect 1 'poll that goes back' run log
 BUG=repeat expect 0 '^A correct log' run at-least-once-log
