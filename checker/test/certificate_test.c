@@ -38,7 +38,8 @@ Test(certificate, accepted_for_every_valid_history_of_the_corpus) {
     struct history *history;
     struct error error;
     cr_assert_eq(history_read(found.gl_pathv[i], &history, NULL, &error), 0, "%s", error.message);
-    valid += expect_confirmed_if_valid(history, NULL, found.gl_pathv[i]);
+    if (history_family(history) != LOG_FAMILY) /* A log has no certificate. */
+      valid += expect_confirmed_if_valid(history, NULL, found.gl_pathv[i]);
     history_free(history);
   }
   cr_assert_geq(valid, 25);

@@ -100,6 +100,17 @@ static const char *use_list(json_t *list, enum model_id model, struct text f, js
   return NULL;
 }
 
+static json_t *use_log(json_t *log, struct text f, json_t *value) {
+  if (!function_answers(f)) {
+    json_array_append(log, value);
+    return json_integer((json_int_t)json_array_size(log) - 1);
+  }
+  json_t *entries = json_array();
+  for (json_int_t offset = json_integer_value(value); offset < (json_int_t)json_array_size(log); offset++)
+    json_array_append_new(entries, json_pack("[IO]", offset, json_array_get(log, (size_t)offset)));
+  return entries;
+}
+
 const char *objects_execute(json_t *store, enum model_id model, const struct arguments *call,
                             json_t **result) {
   json_t *value = json_loadb(call->value.data, call->value.size, JSON_DECODE_ANY, NULL);
@@ -107,6 +118,8 @@ const char *objects_execute(json_t *store, enum model_id model, const struct arg
   *result = NULL;
   if (model == MODEL_LIST_APPEND || model == MODEL_RW_REGISTER)
     *result = transact(store, value, model == MODEL_LIST_APPEND);
+  else if (model == MODEL_LOG || model == MODEL_AT_LEAST_ONCE_LOG)
+    *result = use_log(list_of(store, call->key.data, NULL), call->function, value);
   else if (model == MODEL_POSIX)
     error = use_name(store, call, value, result);
   else

@@ -148,7 +148,10 @@ static json_t *analyse(struct bench *bench) {
   traffic_count(bench->history, &timeline, &bench->traffic);
   cr_assert_eq(check_history(bench->history, &(struct check_options){0}, &check, &error), 0, "%s",
                error.message);
-  cr_assert_eq(check.verdict, bench->scenario.faulty[0] ? VERDICT_INVALID : VERDICT_VALID, "%s: %s",
+  const bool lacks_function =
+      check.consistency.level == CONSISTENCY_LOG && (bench->scenario.refused_shapes & 3);
+  const enum verdict harmless = lacks_function ? VERDICT_VACUOUS : VERDICT_VALID;
+  cr_assert_eq(check.verdict, bench->scenario.faulty[0] ? VERDICT_INVALID : harmless, "%s: %s",
                bench->system.model, check.explanation);
   json_t *result = verdict_result(&(struct run_evidence){
       &bench->settings, "run", "assay run", &(struct runner_outcome){.ending = RUNNER_FINISHED}, &timeline,
