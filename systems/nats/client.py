@@ -1,4 +1,4 @@
-"""Client for NATS JetStream. Each key is a subject. A register's value is its last message, and a log's offsets are the stream's."""
+"""Client for NATS JetStream. A key is a subject. A register holds its last message, and a log has the offsets of the stream."""
 
 import base64
 import json

@@ -27,7 +27,7 @@ BUG=stuck expect 1 'Not a correct log: divergence' run log
 # The other nodes have every entry, even if some of their polls fail.
 BUG=stuck FLAKY=yes run log </dev/null >flaky.log 2>&1 && fail "a stuck replica passes"
 ! grep -E '^Lost|read lacks' flaky.log || fail "a stuck replica counts as a loss"
-BUG=tail expect 1 '^Lost data.*lost write' run log
+BUG='tail' expect 1 '^Lost data.*lost write' run log
 BUG=repeat expect 1 'poll that goes back' run log
 BUG=repeat expect 0 '^A correct log' run at-least-once-log
 BUG=repeat expect 1 '^WRONG .*poll' "$assay" system try ./log --nodes 1
