@@ -166,6 +166,7 @@ static uint32_t begin_consumer(struct indexing *work, int64_t process, uint32_t 
 
 static uint32_t consumer_of(struct indexing *work, int64_t process) {
   const uint32_t known = key_table_find(&work->consumer_of, (uint64_t)process);
+  assert(known == NONE || work->consumers);
   return known != NONE ? known : begin_consumer(work, process, NONE, false);
 }
 

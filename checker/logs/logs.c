@@ -99,7 +99,7 @@ static void report_omission(struct log_index *index, const struct log_span *span
         log_report(index, is_gone ? LOG_HOLE : LOG_SKIP, finding);
       return;
     }
-  assert(!"the span has fewer entries than its range");
+  abort(); /* The span has fewer entries than its range, so one is missing. */
 }
 
 /* A consumer may begin anywhere, but some poll must have returned what it passes over. `unread` is the log's

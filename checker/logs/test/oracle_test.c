@@ -8,9 +8,9 @@
 #define UNKNOWN INT_MAX
 
 #define FOR_CALLS(at, sample)                                                                                \
-  for (const struct sample_call *at = (sample)->calls; at < (sample)->calls + (sample)->count; at++)
+  for (const struct sample_call *(at) = (sample)->calls; (at) < (sample)->calls + (sample)->count; (at)++)
 #define FOR_OBSERVATIONS(at)                                                                                 \
-  for (const struct observation *at = oracle->all; at < oracle->all + oracle->count; at++)
+  for (const struct observation *(at) = oracle->all; (at) < oracle->all + oracle->count; (at)++)
 
 struct observation {
   struct pair entry;
