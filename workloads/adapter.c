@@ -78,6 +78,7 @@ struct adapter_program {
 struct adapter {
   struct bytes line; /* The current response, with its secrets masked */
   struct adapter_options options;
+  const struct model_entry *model;
   uv_loop_t *loop;
   uv_timer_t timer;
   uv_prepare_t prepare;
@@ -233,7 +234,7 @@ static uint64_t find_node(struct adapter *adapter, struct text json) {
 /* Returns NULL if the value of an ok repeats the steps of the call, and otherwise a description. */
 static const char *check_steps(const struct adapter *adapter, const struct adapter_call *call,
                                struct text value) {
-  const bool has_registers = model_named(text_of(adapter->options.system->model)) == MODEL_RW_REGISTER;
+  const bool has_registers = adapter->model == &model_table[MODEL_RW_REGISTER];
   struct transaction transaction = {0};
   const char *problem =
       transaction_parse_result(call->steps, value, &transaction)
@@ -507,8 +508,11 @@ int adapter_open(uv_loop_t *loop, const struct adapter_options *options, struct 
   const size_t each = options->per_program > 0 ? options->per_program : (size_t)options->system->clients,
                needed = (options->clients + each - 1) / each,
                nodes = options->clients < options->address_count ? options->clients : options->address_count;
-  *adapter = (struct adapter){
-      .options = *options, .loop = loop, .program_count = needed > nodes ? needed : nodes, .open = 2};
+  *adapter = (struct adapter){.options = *options,
+                              .model = model_traits(text_of(options->system->model)),
+                              .loop = loop,
+                              .program_count = needed > nodes ? needed : nodes,
+                              .open = 2};
   adapter->calls = xcalloc(options->clients, sizeof *adapter->calls);
   adapter->nodes = xcalloc(options->address_count, sizeof *adapter->nodes);
   adapter->programs = xcalloc(adapter->program_count, sizeof *adapter->programs);
@@ -590,10 +594,10 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   const bool is_transaction =
       !call->args && text_equal(request->args.function, text_of(TRANSACTION_FUNCTION));
   call->steps = is_transaction ? request->args.value : (struct text){0};
-  const struct model_entry *model = model_traits(text_of(adapter->options.system->model));
-  call->log_function = model->family == LOG_FAMILY && model_function(model, request->args.function) >= 0
-                           ? request->args.function
-                           : (struct text){0};
+  call->log_function =
+      adapter->model->family == LOG_FAMILY && model_function(adapter->model, request->args.function) >= 0
+          ? request->args.function
+          : (struct text){0};
   call->reads_mount = adapter->options.system->has_mounts && function_answers(request->args.function);
   call->state = WAITING;
   call->named_node = 0;

@@ -102,7 +102,7 @@ static struct operation_label label_of(const struct example *example, uint32_t o
                            : operation_label(false, position_of(example, operation));
 }
 
-static char *explanation_of(const struct example *example, enum log_flaw flaw) {
+static char *explanation_of(const struct example *example, enum log_flaw flaw, bool is_cut) {
   const struct log_finding *finding = example->finding;
   const struct log_observation *blamed = &finding->blamed, *other = &finding->other;
   const struct operation_label one = label_of(example, blamed->operation),
@@ -134,6 +134,8 @@ static char *explanation_of(const struct example *example, enum log_flaw flaw) {
                         example->index->has_final_read ? "final " : "");
   else if (flaw == LOG_DIVERGED)
     bytes_append_format(&text, "\nAnother final poll returned that entry, so a replica has not caught up.");
+  if (is_cut)
+    bytes_append_format(&text, "\nThe polls are shown without their other entries.");
   return (char *)text.data;
 }
 
@@ -172,11 +174,6 @@ void log_explain(struct log_index *index, enum log_flaw flaw, struct check_resul
   result->roles[position_of(&example, operations[0])] = REASON_CONTRADICTED;
   result->anomaly = anomaly_name(names[flaw].anomaly);
   result->phenomenon = names[flaw].phenomenon;
-  char *reason = explanation_of(&example, flaw);
-  struct bytes text = {0};
-  bytes_append_format(&text, "%s%s", reason,
-                      is_cut ? "\nThe polls are shown without their other entries." : "");
-  result->explanation = (char *)text.data;
-  free(reason);
+  result->explanation = explanation_of(&example, flaw, is_cut);
   free(example.keep);
 }

@@ -45,8 +45,9 @@ static void check_sources(struct log_index *index, uint32_t number, uint32_t *pl
 }
 
 /* An append that returned no offset has still ended, and without duplicates a poll shows where. */
-static struct log_observation first_proof(const struct log_index *index, const struct log_entry *entry) {
-  struct log_observation proof = log_witness(index, entry);
+static struct log_observation first_proof(const struct log_index *index, const struct log_entry *entry,
+                                          struct log_observation witness) {
+  struct log_observation proof = witness;
   struct log_call call;
   if (!entry->is_acknowledged && entry->append != NONE && !index->redelivers &&
       index->history->operations[entry->append].outcome == OUTCOME_OK &&
@@ -62,14 +63,14 @@ static void check_real_time(struct log_index *index, uint32_t number) {
   struct log_observation oldest = {NONE}, oldest_place = {NONE};
   for (uint32_t i = log->count, oldest_event = NONE; i-- > 0;) {
     const struct log_entry *entry = &log->entries[i];
+    const struct log_observation witness = log_witness(index, entry),
+                                 proof = first_proof(index, entry, witness);
     if (entry->append != NONE && oldest_event != NONE && oldest_event < invocation_of(index, entry->append))
-      log_report(index, LOG_LATE,
-                 (struct log_finding){number, log_witness(index, entry), oldest, oldest_place});
-    const struct log_observation proof = first_proof(index, entry);
+      log_report(index, LOG_LATE, (struct log_finding){number, witness, oldest, oldest_place});
     if (completion_of(index, proof.operation) < oldest_event) {
       oldest_event = completion_of(index, proof.operation);
       oldest = proof;
-      oldest_place = log_witness(index, entry);
+      oldest_place = witness;
     }
   }
 }

@@ -6,10 +6,6 @@
   "this is a Kafka transaction, which the model log does not check; record one send or poll in each "        \
   "operation, or use Jepsen's own checker"
 
-static bool is_named(const struct operation *operation, struct text name) {
-  return text_equal(operation->arguments->function, name);
-}
-
 enum log_function log_function_of(const struct operation *operation) {
   static const struct {
     struct text name;
@@ -22,7 +18,7 @@ enum log_function log_function_of(const struct operation *operation) {
                {TEXT("crash"), LOG_IGNORED},
                {TEXT("debug-topic-partitions"), LOG_IGNORED}};
   for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-    if (is_named(operation, names[i].name))
+    if (text_equal(operation->arguments->function, names[i].name))
       return names[i].function;
   return LOG_UNKNOWN;
 }
@@ -43,18 +39,20 @@ bool history_suggests_log(const struct history *history) {
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
     if (has_steps(operation_input(at)))
       return true;
-    if (log_function_of(at) == LOG_UNKNOWN)
+    const enum log_function function = log_function_of(at);
+    if (function == LOG_UNKNOWN)
       return false;
-    seen |= 1u << log_function_of(at);
+    seen |= 1u << function;
   }
   return (seen & ~(1u << LOG_APPEND | 1u << LOG_IGNORED)) != 0;
 }
 
+/* The largest integer is no offset, so each offset has a successor. */
 static bool take_offset(struct jscan *json, int64_t *offset) {
   return jscan_signed(json, offset) && (*offset < INT64_MAX || jscan_fail(json, "the offset is too large"));
 }
 
-bool log_offset_read(struct text json, int64_t *offset) {
+static bool read_offset(struct text json, int64_t *offset) {
   struct jscan scan = jscan_make(json.data, json.size);
   return json.data && take_offset(&scan, offset) && jscan_end(&scan);
 }
@@ -83,7 +81,7 @@ static const char *read_send(struct text input, struct text output, struct log_c
   if (jscan_items(returned[2], pair, 2) != 2 || !canonical_equal(sent[2], pair[1]))
     return form;
   call->has_offset = !spells_null(pair[0]);
-  return !call->has_offset || log_offset_read(pair[0], &call->offset) ? NULL : LOG_OFFSET_FORM;
+  return !call->has_offset || read_offset(pair[0], &call->offset) ? NULL : LOG_OFFSET_FORM;
 }
 
 static const char *read_step(const struct operation *operation, struct text output, struct log_call *call) {
@@ -119,7 +117,7 @@ static const char *read_call(const struct operation *operation, struct log_call 
     return "an append needs its entry as \"value\"";
   const struct text offset = call->function == LOG_POLL ? input : output;
   call->has_offset = !spells_null(offset);
-  if (!call->has_offset || log_offset_read(offset, &call->offset))
+  if (!call->has_offset || read_offset(offset, &call->offset))
     return NULL;
   return call->function == LOG_APPEND
              ? LOG_OFFSET_FORM
@@ -163,7 +161,7 @@ bool log_next_entry(struct log_reader *reader) {
 int64_t log_end_of(struct text function, struct text result) {
   int64_t end = 0;
   if (!text_equal(function, text_of("poll")))
-    return log_offset_read(result, &end) && end >= 0 ? end + 1 : -1;
+    return read_offset(result, &end) && end >= 0 ? end + 1 : -1;
   struct log_reader reader = log_reader_make(&(struct log_call){LOG_POLL, .value = result});
   while (log_next_key(&reader))
     while (log_next_entry(&reader)) {

@@ -58,9 +58,6 @@ struct log_reader log_reader_make(const struct log_call *poll);
 bool log_next_key(struct log_reader *reader);
 bool log_next_entry(struct log_reader *reader);
 
-/* Reads an offset. The largest integer is none, so each offset has a successor. */
-bool log_offset_read(struct text json, int64_t *offset);
-
 /* Returns the offset after the highest one in the result of a call in Assay's form, 0 if it has no entry, or
  * -1 if it is malformed or has a negative offset. */
 int64_t log_end_of(struct text function, struct text result);

@@ -143,9 +143,9 @@ static int64_t count_successes(const struct traffic *traffic, const char *shapes
 }
 
 void count_removals(struct census *census) {
-  const int64_t count = count_successes(census->evidence->traffic, " delete dequeue pop ");
   if (census->settings->consistency.level == CONSISTENCY_LOG)
     return;
+  const int64_t count = count_successes(census->evidence->traffic, " delete dequeue pop ");
   census_add(census, (struct situation_row){count, 1, .is_optional = true},
              "no delete succeeded, so data that returns after a restore stays hidden%s",
              strcmp(census->settings->cluster.system->model, "key-value") == 0

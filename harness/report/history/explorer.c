@@ -105,8 +105,9 @@ static uint32_t last_event_of(const struct explorer_source *source) {
 
 static void find_order(struct longest_order *order, const struct explorer_source *source) {
   const struct history *history = source->input.history;
+  const enum model_family family = history_family(history);
   if (consistency_is_weak(history_as_intended(history).conventions.consistency) ||
-      history_family(history) == TRANSACTION_FAMILY || history_family(history) == LOG_FAMILY)
+      family == TRANSACTION_FAMILY || family == LOG_FAMILY)
     return; /* Its order has no points within the intervals of the operations. */
   if (source->valid && source->result)
     longest_order_take(order, history, source->result->linearization, source->result->linearization_count);
