@@ -132,6 +132,10 @@ else()
   # The harness must not run programs that an earlier configuration left behind.
   file(REMOVE ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/assay-master ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/assay-worker)
 endif()
+set(ASSAY_CLOCK_PARTS assay-clock)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  list(APPEND ASSAY_CLOCK_PARTS assay-clock-tracer)
+endif()
 if(ASSAY_BUGS)
   install(CODE "message(FATAL_ERROR \"this build contains planted bugs and is never installed: use the preset release\")"
     ALL_COMPONENTS)
@@ -141,7 +145,7 @@ if(NOT ASSAY_BUGS AND NOT ASSAY_SANITIZE AND NOT ASSAY_BRANCHES AND NOT ASSAY_CO
   set(ASSAY_MANUAL ${CMAKE_BINARY_DIR}/ci/packaging/generated/done)
 endif()
 foreach(component Unspecified harness master)
-  foreach(target ${ASSAY_PROGRAMS} assay-clock)
+  foreach(target ${ASSAY_PROGRAMS} ${ASSAY_CLOCK_PARTS})
     assay_install_whole(${component} $<TARGET_FILE:${target}>)
   endforeach()
   assay_install_whole(${component} ${ASSAY_MANUAL})
@@ -188,7 +192,7 @@ if(NOT ASSAY_SANITIZE)
 endif()
 
 # The target `programs` builds everything that is installed, and no tests.
-add_custom_target(programs DEPENDS ${ASSAY_PROGRAMS} assay-clock assay-check-library)
+add_custom_target(programs DEPENDS ${ASSAY_PROGRAMS} ${ASSAY_CLOCK_PARTS} assay-check-library)
 add_subdirectory(ci/packaging)
 
 # Checks that an ordinary build contains none of the planted bugs.

@@ -16,18 +16,22 @@ add_library(assay-nemesis STATIC
   disk/contents.c disk/descriptor.c disk/file_undo.c disk/page_cache.c
   disk/sync/sync_all.c disk/sync/sync_filter.c disk/sync/sync_listener.c
   share/share.c share/daemon.c share/requests.c share/listings.c
-  clock/clock.c clock/host_clock.c)
+  clock/clock.c clock/host_clock.c clock/tracing.c)
 target_link_libraries(assay-nemesis PUBLIC assay-systems assay-faults assay-histories assay-base PkgConfig::libuv
                       PRIVATE m Threads::Threads PkgConfig::fuse3 PkgConfig::jansson PkgConfig::libnl_3_0 PkgConfig::libnl_route_3_0 PkgConfig::libnftables)
 
 # The shim that is preloaded into a node to change its clocks. clock_shim_open() expects it in lib/assay, next to bin.
-add_library(assay-clock MODULE clock/shim.c clock/shim_reader.c clock/shim_waits.c clock/shim_timers.c clock/shim_syscall.c)
+add_library(assay-clock MODULE clock/shim.c clock/shim_reader.c clock/shim_waits.c clock/shim_timers.c clock/shim_syscall.c
+  clock/skew.c clock/timed_call.c)
 set_target_properties(assay-clock PROPERTIES C_VISIBILITY_PRESET hidden
   LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/assay)
 target_compile_options(assay-clock PRIVATE -fno-sanitize=all)
 target_link_options(assay-clock PRIVATE -fno-sanitize=all)
 target_link_libraries(assay-clock PRIVATE ${CMAKE_DL_LIBS} Threads::Threads)
-add_dependencies(assay-nemesis assay-clock)
+add_dependencies(assay-nemesis ${ASSAY_CLOCK_PARTS})
+if(assay-clock-tracer IN_LIST ASSAY_CLOCK_PARTS)
+  add_subdirectory(clock/tracer)
+endif()
 if(ASSAY_SANITIZE MATCHES thread)
   target_compile_definitions(assay-nemesis PRIVATE ASSAY_THREAD_SANITIZER)
 endif()
@@ -46,6 +50,10 @@ assay_test(nemesis-parameters inject/test/parameters_test.c inject/test/recordin
 assay_test(nemesis-exits test/exit_test.c LINK nemesis-test)
 assay_test(nemesis-tree test/tree_test.c LINK nemesis-test)
 assay_test(nemesis-clock test/clock_test.c LINK nemesis-test m)
+assay_test(nemesis-clock-traced test/clock_test.c LINK nemesis-test m)
+if(TARGET test-nemesis-clock-traced)
+  target_compile_definitions(test-nemesis-clock-traced PRIVATE TRACED=1)
+endif()
 assay_test(nemesis-clock-faults test/clock_faults_test.c LINK nemesis-test m)
 if(NOT ASSAY_SANITIZE)
   # A statically linked node, into which the shim cannot be preloaded.

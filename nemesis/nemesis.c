@@ -636,7 +636,8 @@ void nemesis_start(struct nemesis *nemesis) {
   if (catalogue_is_swarm(nemesis->schedule.list) && cluster_ignores_clocks(nemesis->cluster)) {
     const struct facts facts = nemesis_facts(nemesis);
     schedule_note_lack(&nemesis->schedule, CAN_CLOCK, &facts);
-    nemesis_emit_omitted(nemesis, "clock", "the nodes do not get the time from the C library");
+    nemesis_emit_omitted(nemesis, "clock",
+                         "the nodes do not read the injected clock, or its deadlines cannot be converted");
   }
   struct error error = {0};
   if (nemesis->synced_start && nemesis->cluster->local &&

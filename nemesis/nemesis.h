@@ -122,6 +122,9 @@ struct cluster;
 
 /* Returns NULL if the cluster has the capability, or a human-readable reason and fix if it does not. */
 const char *cluster_lacks(const struct cluster *cluster, enum capability capability);
+/* Returns why clock faults cannot reach the programs that bypass the shim, or NULL. It is known only for a
+ * cluster that needs CAN_CLOCK. */
+const char *cluster_lacks_clock_tracer(const struct cluster *cluster);
 
 /* ---- Members of the journal ---- */
 

@@ -187,7 +187,8 @@ static void add_script(struct words *words, const struct system_description *sys
     const int size = (int)strcspn(name, "=");
     bytes_append_format(&script, "unset %.*s; %.*s=$" PREFIX "%.*s; ", size, name, size, name, size, name);
   }
-  bytes_append_format(&script, "[ -z \"$" SYSTEM_PRELOAD "\" ] || export LD_PRELOAD=\"$" SYSTEM_PRELOAD "\"");
+  bytes_append_format(&script, "[ -z \"$" SYSTEM_PRELOAD "\" ] || export LD_PRELOAD=\"$" SYSTEM_PRELOAD
+                               "\"; unset " SYSTEM_PRELOAD);
   words_add(words, "%.*s\n%s", (int)script.size, (const char *)script.data, command);
   bytes_free(&script);
 }

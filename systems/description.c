@@ -27,7 +27,7 @@ struct reading {
   int last_line;      /* where a missing key is reported */
   int line[KEYS_MAX]; /* line of each key; 0 if not seen yet */
   char *disk, *questions, *processes, *variables, *tmp, *user, *environment, *needs, *external, *role,
-      *client_roles, *shared_directory, *access;
+      *client_roles, *shared_directory, *access, *clock;
   struct system_description *system;
   int role_line[SYSTEM_NODES_MAX];     /* the line of each `role` */
   int peer_line[SYSTEM_NODES_MAX + 1]; /* the line of `peer` before the first role, and in each role */
@@ -84,6 +84,10 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"tmp", FLAG_STRING, &reading->tmp, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"private", "shared"}},
+      {{"clock", FLAG_STRING, &reading->clock},
+       .syntax = VALUE_WORD,
+       .is_recent = true,
+       .choices = {"shim", "tracer"}},
       {{"access", FLAG_STRING, &reading->access, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"protected", "open"}},
@@ -525,6 +529,8 @@ static void apply_choices(const struct reading *reading, struct system_descripti
   system->prefixed_only = is_word(reading->environment, "prefixed");
   system->shares_directory = is_word(reading->shared_directory, "yes");
   system->has_open_access = is_word(reading->access, "open");
+  if (reading->clock)
+    system->clock = is_word(reading->clock, "shim") ? SYSTEM_CLOCK_SHIM : SYSTEM_CLOCK_TRACER;
   if (reading->tmp)
     system->tmp = is_word(reading->tmp, "shared") ? SYSTEM_TMP_SHARED : SYSTEM_TMP_PRIVATE;
 }
@@ -611,7 +617,8 @@ static int read_text(const char *path, const char *text, struct system_descripti
     status = check(&reading, system);
   char *const texts[] = {reading.disk,     reading.questions,    reading.processes,        reading.variables,
                          reading.tmp,      reading.user,         reading.environment,      reading.needs,
-                         reading.external, reading.client_roles, reading.shared_directory, reading.access};
+                         reading.external, reading.client_roles, reading.shared_directory, reading.access,
+                         reading.clock};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   return status;

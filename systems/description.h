@@ -32,6 +32,8 @@ struct system_role {
 };
 
 enum system_tmp { SYSTEM_TMP_DEFAULT, SYSTEM_TMP_PRIVATE, SYSTEM_TMP_SHARED };
+/* How clock faults reach the programs of a node. By default, that is chosen for each program. */
+enum system_clock { SYSTEM_CLOCK_DEFAULT, SYSTEM_CLOCK_SHIM, SYSTEM_CLOCK_TRACER };
 
 /* What Assay may rely on in a system. Shared code asks for a trait, and not which system it has. A trait that
  * is false assumes nothing. `client builtin assay` sets them all. */
@@ -94,6 +96,7 @@ struct system_description {
   /* The lines of some keys, for errors that are found after loading; 0 if the key is absent. */
   int nodes_line, faults_line, needs_line, version_line;
   enum system_tmp tmp;
+  enum system_clock clock;
   bool shares_directory; /* all nodes see one directory, SHARED */
   bool has_open_access;  /* the nodes' ports need no password, or a published one */
   bool unprivileged;     /* nodes do not run as uid 0 */
@@ -205,7 +208,7 @@ struct system_start {
 
 /* system_node_command() returns the command line that runs a node. Words appended to it become "$@" in the
  * description. The variable SYSTEM_PRELOAD becomes LD_PRELOAD only for the description's command, so that the
- * wrapper shell is not mistaken for the node. */
+ * wrapper shell is not mistaken for the node. The command does not see it, so it also marks that shell. */
 #define SYSTEM_PRELOAD "ASSAY_PRELOAD"
 /* In the environment of a process that starts clients: the level of transactions, if it overrides the
  * description. */

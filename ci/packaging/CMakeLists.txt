@@ -13,7 +13,7 @@ function(assay_install part kind)
   install(${kind} ${arg_UNPARSED_ARGUMENTS} COMPONENT ${part} EXCLUDE_FROM_ALL ${patterns})
 endfunction()
 
-assay_install(harness TARGETS assay-clock DESTINATION lib/assay)
+assay_install(harness TARGETS ${ASSAY_CLOCK_PARTS} DESTINATION lib/assay)
 assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/examples ${CMAKE_SOURCE_DIR}/checker/examples DESTINATION share/assay
   WITHOUT __pycache__ test.sh)
 assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/systems DESTINATION share/assay

@@ -76,6 +76,8 @@ static int probe_main(void *context) {
       if (reason)
         json_object_set_new(machine, machine_capabilities[i].name, document_text(reason));
     }
+    if (cluster_lacks_clock_tracer(cluster))
+      json_object_set_new(machine, "clock-tracer", document_text(cluster_lacks_clock_tracer(cluster)));
     json_object_set_new(result, "machine", machine);
     json_object_set_new(result, "faults", availability_survey(cluster));
     json_object_set_new(result, "link", json_pack("s?", cluster_link_kind(cluster)));
@@ -167,6 +169,11 @@ static json_t *item_json(const char *name, const char *reason) {
                    reason ? document_text(reason) : json_null());
 }
 
+static const char *machine_reason(const json_t *probed, const char *name) {
+  const json_t *machine = json_object_get(probed, "machine");
+  return machine ? document_string(machine, name, NULL) : document_string(probed, "error", NULL);
+}
+
 static json_t *requirements_json(const struct cluster_settings *settings, const json_t *probed) {
   json_t *items = json_array();
   struct error error = {0};
@@ -175,9 +182,7 @@ static json_t *requirements_json(const struct cluster_settings *settings, const 
   json_array_append_new(items, item_json("namespaces", namespaces ? NULL : error.message));
   for (size_t i = 0; i < ARRAY_SIZE(machine_capabilities); i++) {
     const char *name = machine_capabilities[i].name;
-    const json_t *machine = json_object_get(probed, "machine");
-    const char *reason =
-        machine ? document_string(machine, name, NULL) : document_string(probed, "error", NULL);
+    const char *reason = machine_reason(probed, name);
     if (!namespaces && machine_capabilities[i].needs_namespaces)
       reason = NEEDS_NAMESPACES;
     json_array_append_new(items, item_json(name, reason));
@@ -191,6 +196,7 @@ static json_t *requirements_json(const struct cluster_settings *settings, const 
   json_array_append_new(items, item_json("reference-master", no_master));
   json_array_append_new(items,
                         item_json("fuse-abort", sandbox_can_abort_fuse(&error) == 0 ? NULL : error.message));
+  json_array_append_new(items, item_json("clock-tracer", machine_reason(probed, "clock-tracer")));
   return items;
 }
 
@@ -331,8 +337,7 @@ static void print_report(const json_t *report) {
   }
   print_selections(report, "families", "fault families", true);
   print_selections(report, "requested", "requested", false);
-  printf("\nNot checked: whether the system is installed and starts (assay system try), and whether its "
-         "programs bypass the clock shim.\n");
+  printf("\nNot checked: whether the system is installed and starts (assay system try).\n");
   const char *flags = document_string(report, "container_flags", NULL);
   if (flags)
     printf(

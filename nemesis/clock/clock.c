@@ -114,8 +114,7 @@ char **clock_environment(const char *preload, const char *shim, const char *page
   char **environment = xcalloc(4, sizeof *environment);
   environment[0] = variable(preload, shim, ':');
   environment[1] = variable(CLOCK_PAGE_VARIABLE, page_path, 0);
-  /* Let a node built with AddressSanitizer accept a library that is loaded before its runtime. */
-  environment[2] = variable("ASAN_OPTIONS", "verify_asan_link_order=0", ':');
+  environment[2] = variable("ASAN_OPTIONS", CLOCK_ASAN_OPTION, ':');
   return environment;
 }
 

@@ -1,8 +1,9 @@
 /* clock.h: offsets a node's clocks and makes them run fast or slow, without affecting any other process.
  *
  * There are two methods. If nodes share a machine, a small preloaded library (shim.c) changes the clock
- * values that the node reads. This needs no privileges and never affects the clients' clock, on which the
- * history relies. If a node has its own machine, that machine's clock is set (host_clock.h).
+ * values that the node reads, and a tracer does so for the programs that it cannot reach (tracing.h). This
+ * needs no privileges and never affects the clients' clock, on which the history relies. If a node has its
+ * own machine, that machine's clock is set (host_clock.h).
  *
  * libfaketime is not used because it picks up a new setting up to 10 s late, or makes each call 50 to 100
  * times slower if configured to check every time. It also changes file times and overrides getpid and
@@ -48,13 +49,16 @@ int clock_shim_open(struct clock_shim *shim, const char *temporary, struct error
 /* Removes the link, so nodes must not start programs afterwards. Accepts a shim that is not open. */
 void clock_shim_close(struct clock_shim *shim);
 
+/* Lets a node built with AddressSanitizer accept a library that is loaded before its runtime. */
+#define CLOCK_ASAN_OPTION "verify_asan_link_order=0"
+
 /* Returns the NULL-terminated "NAME=value" strings to add to a node's environment. `preload` is the name of
  * the variable that receives the shim's path: LD_PRELOAD, or a variable that is copied to LD_PRELOAD
  * later. */
 char **clock_environment(const char *preload, const char *shim, const char *page_path);
 void clock_environment_free(char **environment);
 
-/* Creates the file that one node's shim reads, with the clock set to the true time. */
+/* Creates the file that one node reads, with the clock set to the true time. */
 int clock_page_open(const char *path, struct clock_page **page, struct error *error);
 void clock_page_close(struct clock_page *page); /* Keeps the file and the clock setting. Accepts NULL. */
 
@@ -68,14 +72,12 @@ void clock_page_close(struct clock_page *page); /* Keeps the file and the clock 
 int clock_page_set(struct clock_page *page, const struct clock_setting *setting, struct error *error);
 struct clock_setting clock_page_get(const struct clock_page *page);
 
-/* Returns the pid of the last process whose shim mapped the page, or 0. If that is not the node, the node's
- * program cannot be preloaded because it is static or privileged. */
+/* Returns the pid of the last process that mapped the page, or 0. */
 pid_t clock_page_reader(const struct clock_page *page);
-/* Returns true if a process has read a clock through the shim since the last setting. This never happens in a
- * program that makes system calls directly, as Go programs do. Always returns true if the last setting was
- * CLOCK_RIGHT, because the node may be blocked until its clock is correct again. */
+/* Returns true if a process has read a clock from the page since the last setting. Always returns true if the
+ * last setting was CLOCK_RIGHT, because the node may be blocked until its clock is correct again. */
 bool clock_page_seen(const struct clock_page *page);
-/* Returns true if a process has read a clock through the shim since the page was created. */
+/* Returns true if a process has read a clock from the page since it was created. */
 bool clock_page_ever_seen(const struct clock_page *page);
 
 /* The second returns the READER_ flags (page.h) of the processes that have read a clock since the first. */

@@ -1,5 +1,5 @@
 /* page.h: the shared memory page that controls a running node's clock. The nemesis writes it (clock.c), and
- * the library preloaded into the node reads it on every call (shim.c).
+ * the node reads it on every call, through the preloaded library (shim.c) or the tracer's vDSO (tracer/).
  *
  * The offset of a drifting clock is a straight line over true time, and every setting starts a new line:
  *
@@ -24,11 +24,12 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 /* Environment variable that gives the shim the path of the page. */
 #define CLOCK_PAGE_VARIABLE "ASSAY_CLOCK_PAGE"
 /* Identifies this layout. A shim from an incompatible build rejects the page. */
-#define CLOCK_PAGE_MAGIC UINT64_C(0x33656761706b6c63)
+#define CLOCK_PAGE_MAGIC UINT64_C(0x34656761706b6c63)
 /* Maximum lead of a node's monotonic clock over the true time. The clock cannot go back, so a heal takes
  * longer than the lead. */
 #define CLOCK_LEAD_MAX_NS INT64_C(20000000000)
@@ -47,6 +48,9 @@ struct clock_lines {
 /* The sockets of a process that has read a clock. Each implies those before it. */
 enum { READER_HAS_SOCKET = 1, READER_LISTENS = 2, READER_HAS_PORT = 4, READERS_ALL = 7 };
 
+/* Why the tracer cannot convert every deadline of a node. */
+enum clock_refusal { REFUSAL_NONE, REFUSAL_IO_URING, REFUSAL_MEMORY, REFUSAL_FILTER, REFUSAL_TIMER };
+
 struct clock_page {
   uint64_t magic;
   /* Number of settings so far. Its lowest bit selects the current entry of `lines`. */
@@ -56,6 +60,7 @@ struct clock_page {
   int32_t port;             /* The node's port for clients. */
   _Atomic uint32_t readers; /* Since clock_page_watch(); READERS_ALL while there is no watch. */
   struct clock_lines lines[2];
+  _Atomic uint32_t refusal; /* An enum clock_refusal. It is never cleared. */
 };
 
 /* Returns a consistent copy of the lines. Read the true clock before calling this: if a newer setting arrives
@@ -99,6 +104,36 @@ static inline int64_t clock_line_drift(const struct clock_line *line, int64_t tr
  * clock_line_limit(). */
 static inline double clock_line_rate(const struct clock_line *line, int64_t true_ns) {
   return clock_line_drift(line, true_ns) == clock_line_limit(line) ? 1 : line->rate;
+}
+
+static inline bool clock_is_wall(clockid_t clock) {
+  return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_REALTIME_ALARM ||
+         clock == CLOCK_TAI;
+}
+
+/* Returns true for the clocks that faults change. */
+static inline bool clock_is_skewed(clockid_t clock) {
+  return clock_is_wall(clock) || clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ||
+         clock == CLOCK_BOOTTIME || clock == CLOCK_BOOTTIME_ALARM;
+}
+
+/* Returns the node's reading of a skewed clock. `true_ns` reads one of the kernel's clocks.
+ *
+ * A thread that was preempted between reading the clock and reading the page may find that the page no longer
+ * has the line of that moment, and tries again. The coarse clock lags anyway and needs no second try. */
+static inline int64_t clock_page_time_ns(const struct clock_page *page, clockid_t clock,
+                                         int64_t (*true_ns)(clockid_t)) {
+  const clockid_t monotonic = clock == CLOCK_MONOTONIC_COARSE ? clock : CLOCK_MONOTONIC;
+  int64_t now_ns, monotonic_ns;
+  struct clock_lines lines;
+  do {
+    now_ns = true_ns(clock);
+    monotonic_ns = clock == monotonic ? now_ns : true_ns(monotonic);
+    lines = clock_page_read(page);
+  } while (monotonic_ns < lines.before.from_ns && monotonic == CLOCK_MONOTONIC);
+  const struct clock_line *line = clock_line_at(&lines, monotonic_ns);
+  return now_ns + (clock_is_wall(clock) ? line->wall_ns : line->monotonic_ns) +
+         clock_line_drift(line, monotonic_ns);
 }
 
 #endif

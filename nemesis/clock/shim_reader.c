@@ -33,13 +33,13 @@ void shim_note_reader(struct clock_page *page) {
     return;
   struct timespec now;
   REAL(clock_gettime)(CLOCK_MONOTONIC_COARSE, &now);
-  if (shim_nanoseconds(&now) - searched_ns < SEARCH_INTERVAL_NS)
+  if (skew_nanoseconds(&now) - searched_ns < SEARCH_INTERVAL_NS)
     return;
   const int saved_errno = errno;
   unsigned found = 0;
   for (int fd = 0; fd < DESCRIPTORS_SEARCHED && found != READERS_ALL; fd++)
     found |= classify(fd, page->port);
-  searched_ns = found == READERS_ALL ? 0 : shim_nanoseconds(&now);
+  searched_ns = found == READERS_ALL ? 0 : skew_nanoseconds(&now);
   atomic_fetch_or(&page->readers, found);
   errno = saved_errno;
 }

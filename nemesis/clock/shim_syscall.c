@@ -1,7 +1,6 @@
 /* shim_syscall.c: clocks, waits and timers that a node reaches through syscall(2). The C library has no futex
  * function, so the timed waits of libstdc++, Abseil and Rust arrive here. */
 #include <errno.h>
-#include <linux/futex.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <sys/epoll.h>
@@ -13,12 +12,7 @@
 #include <unistd.h>
 
 #include "nemesis/clock/shim.h"
-
-/* Numbers that older kernel headers lack. The system calls have the same number on all architectures. */
-#define NR_EPOLL_PWAIT2 441
-#define NR_FUTEX_WAITV 449
-#define NR_FUTEX_WAIT 455
-#define OP_FUTEX_LOCK_PI2 13
+#include "nemesis/clock/timed_call.h"
 
 #define ARGUMENTS 6
 
@@ -45,32 +39,14 @@ static long repeat(struct wait *wait, long number, union argument *a, int index,
   }
 }
 
-static long call_for(long number, union argument *a, int index, int timeout_errno) {
+/* Handles the calls whose time is a struct timespec that the kernel only reads. */
+static long call_timed(const struct timed_call *call, union argument *a) {
+  const struct timespec *time = a[call->time].pointer;
+  const clockid_t clock = timed_call_clock(call, &a->number);
   struct wait wait;
-  return wait_for(&wait, a[index].pointer) ? repeat(&wait, number, a, index, timeout_errno)
-                                           : pass_on(number, a);
-}
-
-static long call_until(long number, union argument *a, int index, clockid_t clock) {
-  struct wait wait;
-  return wait_until(&wait, clock, a[index].pointer) ? repeat(&wait, number, a, index, ETIMEDOUT)
-                                                    : pass_on(number, a);
-}
-
-static long call_futex(union argument *a) {
-  const int operation = (int)a[1].number;
-  switch (operation & FUTEX_CMD_MASK) {
-  case FUTEX_WAIT:
-    return call_for(SYS_futex, a, 3, ETIMEDOUT);
-  case FUTEX_LOCK_PI:
-    return call_until(SYS_futex, a, 3, CLOCK_REALTIME);
-  case FUTEX_WAIT_BITSET:
-  case FUTEX_WAIT_REQUEUE_PI:
-  case OP_FUTEX_LOCK_PI2:
-    return call_until(SYS_futex, a, 3, operation & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC);
-  default: /* The fourth argument is not a time. */
-    return pass_on(SYS_futex, a);
-  }
+  const bool converts = clock == CLOCK_RELATIVE ? wait_for(&wait, time) : wait_until(&wait, clock, time);
+  return converts ? repeat(&wait, call->number, a, call->time, call->timeout_errno)
+                  : pass_on(call->number, a);
 }
 
 /* Unlike their functions in the C library, ppoll and pselect6 write back the time left. */
@@ -86,7 +62,7 @@ static long call_and_update(long number, union argument *a, int index) {
     const sigset_t *const *mask = a[5].pointer;
     status = pselect((int)a[0].number, a[1].pointer, a[2].pointer, a[3].pointer, time, mask ? *mask : NULL);
   }
-  *time = shim_timespec(wait_left_ns(&wait));
+  *time = skew_timespec(wait_left_ns(&wait));
   return status;
 }
 
@@ -138,20 +114,8 @@ static long call_timer(long number, union argument *a) {
 }
 
 static long call_skewed(long number, union argument *a) {
+  const struct timed_call *timed = timed_call_find(number);
   switch (number) {
-  case SYS_futex:
-    return call_futex(a);
-  case NR_FUTEX_WAITV:
-    return call_until(number, a, 3, (clockid_t)a[4].number);
-  case NR_FUTEX_WAIT:
-    return call_until(number, a, 4, (clockid_t)a[5].number);
-  case SYS_mq_timedsend:
-  case SYS_mq_timedreceive:
-    return call_until(number, a, 4, CLOCK_REALTIME);
-  case SYS_rt_sigtimedwait:
-    return call_for(number, a, 2, EAGAIN);
-  case NR_EPOLL_PWAIT2:
-    return call_for(number, a, 3, 0);
   case SYS_ppoll:
     return call_and_update(number, a, 2);
   case SYS_pselect6:
@@ -179,7 +143,7 @@ static long call_skewed(long number, union argument *a) {
     return epoll_wait((int)a[0].number, a[1].pointer, (int)a[2].number, (int)a[3].number);
 #endif
   default:
-    return call_timer(number, a);
+    return timed ? call_timed(timed, a) : call_timer(number, a);
   }
 }
 
@@ -191,5 +155,5 @@ EXPORT long syscall(long number, ...) {
   for (int i = 0; i < ARGUMENTS; i++)
     a[i].number = va_arg(list, long);
   va_end(list);
-  return shim_is_active() ? call_skewed(number, a) : call_timer(number, a);
+  return skew_is_active() ? call_skewed(number, a) : call_timer(number, a);
 }

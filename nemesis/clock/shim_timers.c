@@ -1,9 +1,7 @@
 /* shim_timers.c: makes timerfd, POSIX timers and ITIMER_REAL expire according to the node's own (skewed)
  * clock.
  *
- * A timer outlives the call that arms it, and a periodic one may never be armed again. The shim therefore
- * records each deadline in own time, and a thread rearms the timers when the rate changes. That thread starts
- * when the process first arms a timer. */
+ * A thread rearms the timers when the rate changes. It starts when the process first arms a timer. */
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -28,9 +26,7 @@ struct timer_name {
 struct timer {
   struct timer_name name;
   clockid_t clock;
-  bool armed;
-  int64_t deadline_ns, interval_ns; /* First expiry and period, both on the node's own monotonic clock. */
-  double rate;                      /* The clock's rate when the kernel timer was last armed. */
+  struct skew_timer own;
 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -68,7 +64,7 @@ static void record(struct timer_name name, clockid_t clock) {
   if (!timer && timer_count < TIMERS_MAX)
     timer = &timers[timer_count++];
   if (timer)
-    *timer = shim_skews(clock) ? (struct timer){.name = name, .clock = clock} : (struct timer){0};
+    *timer = clock_is_skewed(clock) ? (struct timer){.name = name, .clock = clock} : (struct timer){0};
   unlock(&signals);
 }
 
@@ -79,14 +75,8 @@ static struct itimerspec from_itimerval(const struct itimerval *value) {
                              .it_value = {value->it_value.tv_sec, value->it_value.tv_usec * 1000}};
 }
 
-/* Rounds up, because zero disarms a timer. */
-static struct timeval to_timeval(const struct timespec *time) {
-  const struct timespec rounded = shim_timespec(shim_nanoseconds(time) + 999);
-  return (struct timeval){rounded.tv_sec, rounded.tv_nsec / 1000};
-}
-
 static struct itimerval to_itimerval(const struct itimerspec *value) {
-  return (struct itimerval){to_timeval(&value->it_interval), to_timeval(&value->it_value)};
+  return (struct itimerval){skew_timeval(&value->it_interval), skew_timeval(&value->it_value)};
 }
 
 static int kernel_set(struct timer_name name, int flags, const struct itimerspec *value,
@@ -113,30 +103,9 @@ static int kernel_get(struct timer_name name, struct itimerspec *value) {
   return status;
 }
 
-/* Arms the kernel's timer to expire after `left_ns` on the node's clock, and then periodically if it has an
- * interval. */
 static int arm(struct timer *timer, int64_t left_ns, struct itimerspec *old) {
-  const double rate = shim_rate();
-  struct itimerspec value = {.it_value = shim_timespec(left_ns > 0 ? shim_true_duration_ns(left_ns) : 1)};
-  if (timer->interval_ns > 0)
-    value.it_interval =
-        shim_timespec(rate == 1 ? timer->interval_ns : shim_true_duration_ns(timer->interval_ns));
-  timer->rate = rate;
+  const struct itimerspec value = skew_timer_arm(&timer->own, left_ns);
   return kernel_set(timer->name, 0, &value, old);
-}
-
-/* Returns the own time until the next expiry of an armed timer. */
-static int64_t own_left_ns(const struct timer *timer) {
-  const int64_t left_ns = timer->deadline_ns - shim_own_ns(CLOCK_MONOTONIC);
-  if (left_ns > 0)
-    return left_ns;
-  return timer->interval_ns > 0 ? timer->interval_ns + left_ns % timer->interval_ns : 1;
-}
-
-/* Converts the kernel's view of a timer to own time. */
-static void to_own_time(const struct timer *timer, struct itimerspec *value) {
-  if (timer && timer->armed && shim_is_active() && shim_nanoseconds(&value->it_value) > 0)
-    *value = (struct itimerspec){shim_timespec(timer->interval_ns), shim_timespec(own_left_ns(timer))};
 }
 
 /* ---- Following the rate ---- */
@@ -145,25 +114,25 @@ static void rearm(struct timer *timer) {
   struct itimerspec now;
   struct pollfd expired = {.fd = timer->name.fd, .events = POLLIN};
   if (kernel_get(timer->name, &now) != 0) { /* The descriptor was closed. */
-    timer->armed = false;
+    timer->own.armed = false;
     return;
   }
   /* Arming a timerfd discards unread expirations, so a timer that has some is made to expire again at
    * once. */
   const bool unread = timer->name.kind == TIMER_FD && poll(&expired, 1, 0) > 0;
-  if (shim_nanoseconds(&now.it_value) == 0 && (timer->interval_ns == 0 || timer->name.kind == TIMER_FD))
-    timer->armed = false;
+  if (skew_nanoseconds(&now.it_value) == 0 && (timer->own.interval_ns == 0 || timer->name.kind == TIMER_FD))
+    timer->own.armed = false;
   else
-    arm(timer, unread ? 0 : own_left_ns(timer), NULL);
+    arm(timer, unread ? 0 : skew_timer_left_ns(&timer->own), NULL);
 }
 
 static void *watch(void *unused) {
   for (;;) {
     REAL(clock_nanosleep)(CLOCK_MONOTONIC, 0, &(struct timespec){.tv_nsec = WATCH_INTERVAL_NS}, NULL);
     pthread_mutex_lock(&mutex);
-    const double rate = shim_rate();
+    const double rate = skew_rate();
     for (struct timer *timer = timers; timer < timers + timer_count; timer++)
-      if (timer->armed && timer->rate != rate)
+      if (timer->own.armed && timer->own.rate != rate)
         rearm(timer);
     pthread_mutex_unlock(&mutex);
   }
@@ -184,7 +153,7 @@ static void reset_in_child(void) {
   pthread_mutex_init(&mutex, NULL);
   is_watched = false;
   for (struct timer *timer = timers; timer < timers + timer_count; timer++) {
-    timer->armed = false;
+    timer->own.armed = false;
     if (timer->name.kind == TIMER_POSIX)
       *timer = (struct timer){0};
   }
@@ -200,22 +169,17 @@ __attribute__((constructor)) static void init_timers(void) {
 /* TIMER_ABSTIME and TFD_TIMER_ABSTIME are the same bit. */
 static int set_recorded(struct timer *timer, int flags, const struct itimerspec *value,
                         struct itimerspec *old) {
-  struct timer next = {.name = timer->name,
-                       .clock = timer->clock,
-                       .armed = shim_nanoseconds(&value->it_value) > 0,
-                       .interval_ns = shim_nanoseconds(&value->it_interval),
-                       .rate = 1};
-  const int64_t left_ns =
-      shim_nanoseconds(&value->it_value) - (flags & TIMER_ABSTIME ? shim_own_ns(timer->clock) : 0);
-  next.deadline_ns = shim_own_ns(CLOCK_MONOTONIC) + left_ns;
-  const int status =
-      next.armed && shim_is_active() ? arm(&next, left_ns, old) : kernel_set(next.name, flags, value, old);
+  int64_t left_ns;
+  struct timer next = *timer;
+  next.own = skew_timer_of(timer->clock, flags & TIMER_ABSTIME, value, &left_ns);
+  const int status = next.own.armed && skew_is_active() ? arm(&next, left_ns, old)
+                                                        : kernel_set(next.name, flags, value, old);
   if (status != 0)
     return status;
   if (old)
-    to_own_time(timer, old);
+    skew_timer_show(&timer->own, old);
   *timer = next;
-  if (next.armed)
+  if (next.own.armed)
     start_watching();
   return 0;
 }
@@ -223,7 +187,7 @@ static int set_recorded(struct timer *timer, int flags, const struct itimerspec 
 static int set(struct timer_name name, int flags, const struct itimerspec *value, struct itimerspec *old) {
   const sigset_t signals = lock();
   struct timer *timer = find(name);
-  const bool valid = value && shim_is_valid(&value->it_value) && shim_is_valid(&value->it_interval);
+  const bool valid = value && skew_is_valid(&value->it_value) && skew_is_valid(&value->it_interval);
   const int status =
       timer && valid ? set_recorded(timer, flags, value, old) : kernel_set(name, flags, value, old);
   unlock(&signals);
@@ -233,8 +197,9 @@ static int set(struct timer_name name, int flags, const struct itimerspec *value
 static int get(struct timer_name name, struct itimerspec *value) {
   const sigset_t signals = lock();
   const int status = kernel_get(name, value);
-  if (status == 0)
-    to_own_time(find(name), value);
+  const struct timer *timer = find(name);
+  if (status == 0 && timer)
+    skew_timer_show(&timer->own, value);
   unlock(&signals);
   return status;
 }
@@ -283,7 +248,7 @@ EXPORT int setitimer(__itimer_which_t which, const struct itimerval *value, stru
   struct itimerspec converted = {0}, before;
   if (value)
     converted = from_itimerval(value);
-  if (which != ITIMER_REAL || !shim_is_valid(&converted.it_value) || !shim_is_valid(&converted.it_interval))
+  if (which != ITIMER_REAL || !skew_is_valid(&converted.it_value) || !skew_is_valid(&converted.it_interval))
     return REAL(setitimer)(which, value, old);
   const int status = set((struct timer_name){.kind = TIMER_REAL}, 0, &converted, &before);
   if (status == 0 && old)
@@ -301,13 +266,10 @@ EXPORT int getitimer(__itimer_which_t which, struct itimerval *value) {
   return status;
 }
 
-/* Like the kernel, rounds the time left to the nearest second, but never to zero. */
 EXPORT unsigned alarm(unsigned seconds) {
   struct itimerval old = {0};
   setitimer(ITIMER_REAL, &(struct itimerval){.it_value.tv_sec = seconds}, &old);
-  const bool round_up =
-      old.it_value.tv_usec >= 500000 || (old.it_value.tv_sec == 0 && old.it_value.tv_usec > 0);
-  return (unsigned)old.it_value.tv_sec + round_up;
+  return skew_alarm_seconds(&old.it_value);
 }
 
 EXPORT useconds_t ualarm(useconds_t value_us, useconds_t interval_us) {

@@ -41,14 +41,14 @@ EXPORT int clock_nanosleep(clockid_t clock, int flags, const struct timespec *ti
     WAIT_UNTIL(clock, REAL(clock_nanosleep)(clock, flags, time, left), status == 0)
   }
   struct wait wait;
-  if (!shim_skews(clock) || !wait_for(&wait, time))
+  if (!clock_is_skewed(clock) || !wait_for(&wait, time))
     return REAL(clock_nanosleep)(clock, flags, time, left);
   int status;
   do
     status = REAL(clock_nanosleep)(clock, flags, wait_next(&wait), NULL);
   while (status == 0 && wait_left_ns(&wait) > 0);
   if (status == EINTR && left)
-    *left = shim_timespec(wait_left_ns(&wait));
+    *left = skew_timespec(wait_left_ns(&wait));
   return status;
 }
 
@@ -60,7 +60,7 @@ EXPORT int nanosleep(const struct timespec *duration, struct timespec *left) {
 }
 
 EXPORT int usleep(useconds_t duration_us) {
-  const struct timespec duration = shim_timespec((int64_t)duration_us * 1000);
+  const struct timespec duration = skew_timespec((int64_t)duration_us * 1000);
   return nanosleep(&duration, NULL);
 }
 
@@ -184,7 +184,7 @@ EXPORT int ppoll(struct pollfd *fds, nfds_t count, const struct timespec *time,
                  const sigset_t *mask){WAIT_FOR(REAL(ppoll)(fds, count, time, mask), status == 0)}
 
 EXPORT int poll(struct pollfd *fds, nfds_t count, int timeout_ms) {
-  const struct timespec timeout = shim_timespec(timeout_ms * MILLISECOND_NS);
+  const struct timespec timeout = skew_timespec(timeout_ms * MILLISECOND_NS);
   return ppoll(fds, count, timeout_ms < 0 ? NULL : &timeout, NULL);
 }
 
@@ -200,21 +200,13 @@ EXPORT int __poll_chk(struct pollfd *fds, nfds_t count, int timeout_ms, size_t s
 }
 
 EXPORT int __ppoll_chk(struct pollfd *fds, nfds_t count, const struct timespec *time, const sigset_t *mask,
-                       size_t size) {
-  WAIT_FOR(REAL(__ppoll_chk)(fds, count, time, mask, size), status == 0)
-}
-
-/* Rounds up, so that no wait is too short. */
-static int milliseconds(const struct timespec *duration) {
-  const int64_t duration_ms = (shim_nanoseconds(duration) + MILLISECOND_NS - 1) / MILLISECOND_NS;
-  return duration_ms > INT32_MAX ? INT32_MAX : (int)duration_ms;
-}
+                       size_t size){WAIT_FOR(REAL(__ppoll_chk)(fds, count, time, mask, size), status == 0)}
 
 EXPORT int epoll_pwait(int epoll, struct epoll_event *events, int max, int timeout_ms, const sigset_t *mask) {
   if (timeout_ms <= 0)
     return REAL(epoll_pwait)(epoll, events, max, timeout_ms, mask);
-  const struct timespec timeout = shim_timespec(timeout_ms * MILLISECOND_NS), *time = &timeout;
-  WAIT_FOR(REAL(epoll_pwait)(epoll, events, max, milliseconds(time), mask), status == 0)
+  const struct timespec timeout = skew_timespec(timeout_ms * MILLISECOND_NS), *time = &timeout;
+  WAIT_FOR(REAL(epoll_pwait)(epoll, events, max, skew_milliseconds(time), mask), status == 0)
 }
 
 EXPORT int epoll_wait(int epoll, struct epoll_event *events, int max, int timeout_ms) {
@@ -237,7 +229,7 @@ static void copy_set(fd_set *to, const fd_set *from, int count) {
 /* A timeout clears the sets, so they are restored before the next wait. */
 static int select_until(struct wait *wait, int count, fd_set *sets[3], const sigset_t *mask) {
   if (count < 0 || count > FD_SETSIZE) { /* The sets are too large to save, so wait only once. */
-    const struct timespec duration = shim_timespec(shim_true_duration_ns(wait_left_ns(wait)));
+    const struct timespec duration = skew_timespec(skew_true_duration_ns(wait_left_ns(wait)));
     return REAL(pselect)(count, sets[0], sets[1], sets[2], &duration, mask);
   }
   fd_set saved[3];
@@ -268,7 +260,7 @@ EXPORT int select(int count, fd_set *read, fd_set *write, fd_set *except, struct
                 &(struct timespec){time->tv_sec + time->tv_usec / 1000000, time->tv_usec % 1000000 * 1000}))
     return REAL(select)(count, read, write, except, time);
   const int status = select_until(&wait, count, (fd_set *[]){read, write, except}, NULL);
-  const struct timespec left = shim_timespec(wait_left_ns(&wait));
+  const struct timespec left = skew_timespec(wait_left_ns(&wait));
   TIMESPEC_TO_TIMEVAL(time, &left);
   return status;
 }

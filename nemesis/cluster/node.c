@@ -38,6 +38,7 @@ enum start_step {
   STEP_OUTPUT,
   STEP_DIRECTORY,
   STEP_BOOT_ID,
+  STEP_TRACER,
   STEP_RUN
 };
 
@@ -108,6 +109,8 @@ __attribute__((noreturn)) static void child_main(const struct process_start *sta
   /* This must follow tree_run(), which mounts a new /proc. */
   if (options->boot_id && mount(options->boot_id, BOOT_ID, NULL, MS_BIND, NULL) != 0)
     child_fail(start, STEP_BOOT_ID);
+  if (options->clock_tracer && !clock_tracer_join(options->clock_tracer))
+    child_fail(start, STEP_TRACER);
   /* Do not let the node inherit any other descriptors. */
   syscall(SYS_close_range, 3u, ~0u, 4u /* CLOSE_RANGE_CLOEXEC */);
   execve(options->argv[0], options->argv, start->environment);
@@ -132,6 +135,8 @@ static int explain(const struct start_failure *failure, const struct process_sta
     return error_set_errno(error, ERR_IO, "cannot change to the directory %s", start->options->directory);
   case STEP_BOOT_ID:
     return error_set_errno(error, ERR_IO, "cannot mount a node's new boot id over " BOOT_ID);
+  case STEP_TRACER:
+    return error_set_errno(error, ERR_IO, "the clock tracer cannot follow a node ('clock shim' avoids this)");
   case STEP_RUN:
     return error_set_errno(error, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "cannot run %s",
                            start->options->argv[0]);

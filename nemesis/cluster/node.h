@@ -7,6 +7,7 @@
 #include <sys/types.h>
 
 #include "base/base.h"
+#include "nemesis/clock/tracing.h"
 
 /* Which processes receive a signal that is sent to a node. */
 enum process_reach {
@@ -44,6 +45,7 @@ struct process_options {
   const char *boot_id; /* A file that the process sees as the kernel's boot id, or NULL. Needs `binds`. */
   /* The socket from disk_sync_listener(), or NULL to leave sync(2) and syncfs(2) to the kernel. */
   const int *sync_listener;
+  const struct clock_tracer *clock_tracer; /* Follows the process, or NULL. */
 };
 
 /* Starts argv[0] in a new session, with /dev/null as input. The process is killed when the calling thread

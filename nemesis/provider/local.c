@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/process/node_links.h"
+#include "nemesis/clock/page.h"
 #include "nemesis/cluster/sandbox.h"
 #include "nemesis/cluster/worker.h"
 #include "nemesis/provider/isolation.h"
@@ -16,10 +17,11 @@
 #define SHIM_TIMEOUT_NS (2 * NS_PER_S)
 
 struct local {
-  /* The shim is not open if clock faults are impossible; `no_clock` then has the reason. */
-  struct clock_shim clock_shim;
-  struct error no_clock;
+  /* The code is 0 if clock faults are possible, and if the tracer works. */
+  struct error no_clock, no_tracer;
+  struct clock_shim clock_shim; /* Not open if the tracer handles all programs */
   struct clock_page *clocks[CLUSTER_NODES_MAX];
+  struct clock_tracer tracers[CLUSTER_NODES_MAX];
   struct local_disks *disks;
   struct isolation *isolation; /* NULL if the nodes share the host name and /tmp. */
   struct limit_before limits[CLUSTER_NODES_MAX][LIMITS];
@@ -31,31 +33,33 @@ static char *clock_path(const struct cluster_node *node) {
   return path_join(node->directory, "clock");
 }
 
-static int open_clocks(struct cluster *cluster, struct local *local) {
-  int status = 0;
-  for (size_t i = 0; i < cluster->size && status == 0; i++) {
+static void open_clocks(struct cluster *cluster, struct local *local) {
+  const enum system_clock method = cluster->system->clock;
+  const bool traces = clock_tracer_supported(&local->no_tracer) == 0 && method != SYSTEM_CLOCK_SHIM;
+  /* A sandbox has its own /run, which disappears even if the harness is killed. */
+  const char *temporary = sandbox_inside() ? "/run" : getenv("TMPDIR");
+  if (method == SYSTEM_CLOCK_TRACER)
+    local->no_clock = local->no_tracer;
+  else
+    clock_shim_open(&local->clock_shim, temporary, &local->no_clock);
+  for (size_t i = 0; i < cluster->size && local->no_clock.code == 0; i++) {
     char *path = clock_path(&cluster->nodes[i]);
-    status = clock_page_open(path, &local->clocks[i], &local->no_clock);
+    if (clock_page_open(path, &local->clocks[i], &local->no_clock) == 0 && traces)
+      clock_tracer_start(&local->tracers[i], path, local->clock_shim.path, &local->no_clock);
     free(path);
   }
-  return status;
 }
 
 void local_prepare(struct cluster *cluster, const struct cluster_options *options) {
   struct local *local = xcalloc(1, sizeof *local);
   cluster->local = local;
   local->disks = local_disks_new(cluster, options->needs);
-  if (!(options->needs & CAPABILITY_BIT(CAN_CLOCK))) {
+  if (options->needs & CAPABILITY_BIT(CAN_CLOCK))
+    open_clocks(cluster, local);
+  else
     error_set(&local->no_clock, ERR_UNSUPPORTED,
               "the nodes were started without the clock shim: select a clock fault when starting "
               "the cluster");
-    return;
-  }
-  /* A sandbox has its own /run, which disappears even if the harness is killed. */
-  const char *temporary = sandbox_inside() ? "/run" : getenv("TMPDIR");
-  if (clock_shim_open(&local->clock_shim, temporary, &local->no_clock) == 0 &&
-      open_clocks(cluster, local) != 0)
-    clock_shim_close(&local->clock_shim);
 }
 
 void local_isolate(struct cluster *cluster) {
@@ -70,8 +74,10 @@ int local_reboot(struct cluster *cluster, size_t node, struct error *error) {
 void local_release(struct cluster *cluster) {
   struct local *local = cluster->local;
   isolation_close(local->isolation);
-  for (size_t i = 0; i < cluster->size; i++)
+  for (size_t i = 0; i < cluster->size; i++) {
+    clock_tracer_stop(&local->tracers[i]);
     clock_page_close(local->clocks[i]);
+  }
   local_disks_free(local->disks);
   clock_shim_close(&local->clock_shim);
   free(local);
@@ -88,7 +94,11 @@ struct clock_page *local_clock_page(const struct cluster *cluster, size_t node) 
 }
 
 const char *local_lacks_clock(const struct cluster *cluster) {
-  return cluster->local->clock_shim.path ? NULL : cluster->local->no_clock.message;
+  return cluster->local->no_clock.code == 0 ? NULL : cluster->local->no_clock.message;
+}
+
+const char *cluster_lacks_clock_tracer(const struct cluster *cluster) {
+  return cluster->local && cluster->local->no_tracer.code != 0 ? cluster->local->no_tracer.message : NULL;
 }
 
 /* ---- Processes ---- */
@@ -113,13 +123,18 @@ static void link_node(const struct cluster_node *node, pid_t pid) {
 int local_start(struct cluster *cluster, size_t index, char *const *argv, struct error *error) {
   struct cluster_node *node = &cluster->nodes[index];
   char *path = clock_path(node);
-  const char *shim = cluster->local->clock_shim.path;
-  char **environment = shim ? clock_environment(SYSTEM_PRELOAD, shim, path) : NULL;
+  const struct clock_tracer *tracer = &cluster->local->tracers[index];
+  const bool has_clock = !local_lacks_clock(cluster);
+  char **environment =
+      has_clock ? clock_environment(SYSTEM_PRELOAD, cluster->local->clock_shim.path ?: "", path) : NULL;
+  if (has_clock && cluster->local->clocks[index]->port == 0) /* A watch may find another port later. */
+    cluster->local->clocks[index]->port = node->client_port;
   struct process_options options = {.argv = argv,
                                     .directory = node->directory,
                                     .network = node->network,
                                     .environment = environment,
-                                    .tree = !cluster->system->one_process};
+                                    .tree = !cluster->system->one_process,
+                                    .clock_tracer = has_clock && tracer->pid != 0 ? tracer : NULL};
   const struct isolation *isolation = cluster->local->isolation;
   struct words binds = {0};
   int status = isolation ? isolation_prepare(isolation, node, &options, &binds, error) : 0;
@@ -195,6 +210,16 @@ static bool uses_clock_page(const struct cluster_node *node, const struct clock_
   return node->cluster->system->one_process ? clock_page_reader(page) == node->pid : clock_page_seen(page);
 }
 
+static const char *why_unread(const struct cluster *cluster) {
+  if (cluster->system->clock == SYSTEM_CLOCK_SHIM)
+    return "under 'clock shim', its program must be dynamically linked with glibc, keep LD_PRELOAD, and not be a Go or setuid program";
+  if (cluster_lacks_clock_tracer(cluster))
+    return cluster_lacks_clock_tracer(cluster);
+  if (cluster->system->clock == SYSTEM_CLOCK_TRACER)
+    return "its server must be a 64-bit program that reads the time";
+  return "its server must be a 64-bit program that reads the time; if it is, add 'clock tracer' to the description";
+}
+
 /* Waits until the node uses the clock page, unless it is paused or down. Without this check, a clock fault
  * could be reported as installed while it has no effect. */
 static int await_reader(const struct cluster_node *node, const struct clock_page *page, struct error *error) {
@@ -202,12 +227,8 @@ static int await_reader(const struct cluster_node *node, const struct clock_page
   while (node->state == NODE_RUNNING && !uses_clock_page(node, page) &&
          !cluster_node_has_exited(node->cluster, node->index)) {
     if (time_monotonic_ns() >= deadline_ns)
-      return error_set(
-          error, ERR_UNSUPPORTED,
-          "node %s ignores the injected clock: its program must be dynamically linked, keep LD_PRELOAD, get the "
-          "time from libc (Go programs call the kernel directly), and not be setuid or have file "
-          "capabilities",
-          node->name);
+      return error_set(error, ERR_UNSUPPORTED, "node %s ignores the injected clock: %s", node->name,
+                       why_unread(node->cluster));
     nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS}, NULL);
   }
   return 0;
@@ -216,7 +237,14 @@ static int await_reader(const struct cluster_node *node, const struct clock_page
 int local_set_clock(struct cluster *cluster, size_t node, const struct clock_setting *setting,
                     struct error *error) {
   struct clock_page *page = cluster->local->clocks[node];
-  const int status = clock_page_set(page, setting, error);
+  const char *refusal = clock_tracer_refusal(page);
+  if (refusal && (setting->offset_ns != 0 || setting->rate != 1))
+    return error_set(error, ERR_UNSUPPORTED, "the clock of node %s cannot be set: %s",
+                     cluster->nodes[node].name, refusal);
+  const struct clock_tracer *tracer = &cluster->local->tracers[node];
+  int status = tracer->pid != 0 && setting->rate < 1 ? clock_tracer_expect_drift(tracer, error) : 0;
+  if (status == 0)
+    status = clock_page_set(page, setting, error);
   return status != 0 ? status : await_reader(&cluster->nodes[node], page, error);
 }
 
@@ -229,7 +257,7 @@ int local_get_clock(struct cluster *cluster, size_t node, struct clock_setting *
 
 bool local_ignores_clocks(const struct cluster *cluster) {
   for (size_t i = 0; i < cluster->size; i++)
-    if (clock_page_ever_seen(cluster->local->clocks[i]))
+    if (clock_page_ever_seen(cluster->local->clocks[i]) && !clock_tracer_refusal(cluster->local->clocks[i]))
       return false;
   return true;
 }

@@ -1,3 +1,4 @@
+/* This file is built twice: it tests the shim, and with TRACED the tracer. */
 #include <criterion/criterion.h>
 #include <errno.h>
 #include <math.h>
@@ -5,15 +6,20 @@
 
 #include "nemesis/clock/host_clock.h"
 #include "nemesis/clock/page.h"
+#include "nemesis/clock/tracing.h"
 #include "nemesis/test/inside.h"
 
 #define HOUR_NS (3600 * NS_PER_S)
+#ifndef TRACED
+#define TRACED 0
+#endif
 
-/* A program that reads clocks through the shim, and the page that controls those clocks. */
+/* A program that reads clocks through the shim or the tracer, and the page that controls those clocks. */
 struct clock_watch {
   char *directory;
   struct clock_page *page;
   struct clock_shim shim;
+  struct clock_tracer tracer;
   pid_t pid;
   FILE *to, *from;
   const char *wait_ms, *ways; /* If set, the program is assay-clock-waits and these are its arguments. */
@@ -29,8 +35,10 @@ static void become_reader(const struct clock_watch *watch, const char *program, 
   dup2(out, STDOUT_FILENO);
   close(in);
   close(out);
-  for (char **entry = environment; *entry; entry++)
+  for (char **entry = environment; *entry && !TRACED; entry++)
     putenv(*entry);
+  if (TRACED && !clock_tracer_join(&watch->tracer))
+    _exit(126);
   execl(program, program, watch->wait_ms, watch->ways, (char *)NULL);
   _exit(127);
 }
@@ -41,6 +49,8 @@ static void watch_start(struct clock_watch *watch) {
   char *program = test_program(watch->ways ? "assay-clock-waits" : "assay-clock-reader"),
        *page = page_path(watch->directory);
   char **environment = clock_environment("LD_PRELOAD", watch->shim.path, page);
+  if (TRACED && watch->tracer.pid == 0)
+    cr_assert_eq(clock_tracer_start(&watch->tracer, page, watch->shim.path, &error), 0, "%s", error.message);
   int to[2], from[2];
   cr_assert_eq(pipe(to), 0);
   cr_assert_eq(pipe(from), 0);
@@ -60,9 +70,11 @@ static void watch_start(struct clock_watch *watch) {
 }
 
 static struct clock_watch page_new(void) {
+  struct error error = {0};
+  if (TRACED && clock_tracer_supported(&error) != 0)
+    cr_skip_test("%s", error.message);
   struct clock_watch watch = {.directory = scratch_make()};
   char *page = page_path(watch.directory);
-  struct error error = {0};
   cr_assert_eq(clock_page_open(page, &watch.page, &error), 0, "%s", error.message);
   free(page);
   return watch;
@@ -86,12 +98,15 @@ static int watch_stop(struct clock_watch *watch) {
 
 static void watch_free(struct clock_watch *watch) {
   cr_expect_eq(watch_stop(watch), 0);
+  clock_tracer_stop(&watch->tracer);
   clock_page_close(watch->page);
   scratch_remove(watch->directory);
 }
 
 static void set(struct clock_watch *watch, int64_t offset_ns, double rate) {
   struct error error = {0};
+  if (watch->tracer.pid != 0 && rate < 1)
+    cr_assert_eq(clock_tracer_expect_drift(&watch->tracer, &error), 0, "%s", error.message);
   cr_assert_eq(clock_page_set(watch->page, &(struct clock_setting){offset_ns, rate}, &error), 0, "%s",
                error.message);
 }
@@ -313,6 +328,22 @@ Test(clock, timers_that_were_armed_before_the_fault_follow_it) {
 
 /* -- Readers of the page --------------------------------------------------------------------------------- */
 
+#if TRACED
+Test(clock, a_reader_that_cannot_map_its_page_reads_its_clocks_through_system_calls) {
+  struct clock_watch watch = watch_new();
+  set(&watch, HOUR_NS, 1);
+  check_clocks(&watch);
+  watch_stop(&watch);
+  char *page = page_path(watch.directory);
+  unlink(page);
+  free(page);
+  watch_start(&watch);
+  check_clocks(&watch);
+  watch_stop(&watch);
+  start_waits(&watch, "20", "all");
+  watch_free(&watch);
+}
+#else
 Test(clock, a_reader_that_cannot_map_its_page_does_not_start) {
   struct clock_watch watch = watch_new();
   watch_stop(&watch);
@@ -330,6 +361,7 @@ Test(clock, a_reader_that_cannot_map_its_page_does_not_start) {
   clock_page_close(watch.page);
   scratch_remove(watch.directory);
 }
+#endif
 
 Test(clock, a_restart_finds_the_clock_as_it_was_left) {
   struct clock_watch watch = watch_new();

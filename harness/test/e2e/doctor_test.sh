@@ -77,7 +77,7 @@ check "$report" '.ok and .provider == "netns" and .requested == []'
 check "$report" '([.families[].name] | sort) == ($all | map(.family) | unique) and ([.families[].faults] | add) == ($all | length)' \
   --slurpfile all <("$assay" nemesis list --json)
 expect 0 'kill +ok' "$assay" doctor kill,pause clock
-expect 0 '^Not checked: .*assay system try.*clock shim' "$assay" doctor
+expect 0 '^Not checked: .*assay system try' "$assay" doctor
 expect 0 'old-build: no old build' "$assay" doctor lifecycle
 expect 64 "unknown fault 'dsik'" "$assay" doctor dsik
 expect 64 'only this machine' "$assay" doctor --provider ssh
