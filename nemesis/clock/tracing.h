@@ -25,7 +25,8 @@ void clock_tracer_stop(struct clock_tracer *tracer); /* Accepts a tracer that is
  * process at a time. Returns false with errno set. */
 bool clock_tracer_join(const struct clock_tracer *tracer);
 
-/* Call it just before a setting whose rate is below 1. Returns ERR_IO if the tracer does not answer. */
+/* Call it just before a setting that may slow the clock down. Returns ERR_IO if the tracer does not answer.
+ */
 int clock_tracer_expect_drift(const struct clock_tracer *tracer, struct error *error);
 
 /* Returns why the tracer cannot convert every deadline of the page's node, or NULL. */

@@ -242,7 +242,8 @@ int local_set_clock(struct cluster *cluster, size_t node, const struct clock_set
     return error_set(error, ERR_UNSUPPORTED, "the clock of node %s cannot be set: %s",
                      cluster->nodes[node].name, refusal);
   const struct clock_tracer *tracer = &cluster->local->tracers[node];
-  int status = tracer->pid != 0 && setting->rate < 1 ? clock_tracer_expect_drift(tracer, error) : 0;
+  const bool may_slow_down = setting->rate < 1 || clock_page_read(page).now.rate != 1; /* As a heal does */
+  int status = tracer->pid != 0 && may_slow_down ? clock_tracer_expect_drift(tracer, error) : 0;
   if (status == 0)
     status = clock_page_set(page, setting, error);
   return status != 0 ? status : await_reader(&cluster->nodes[node], page, error);

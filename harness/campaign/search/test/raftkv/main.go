@@ -20,6 +20,8 @@ var knownBugs = []string{
 	"snapshot-of-live-state",
 	"suffix-not-truncated",
 	"fsync-error-ignored",
+	"lease-on-wall-clock",
+	"lease-on-monotonic-clock",
 }
 
 var enabledBugs = strings.FieldsFunc(os.Getenv("BUG"), func(r rune) bool { return r == ',' })

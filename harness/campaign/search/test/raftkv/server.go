@@ -18,6 +18,7 @@ import (
 const (
 	tick          = 50 * time.Millisecond // The election timeout is 10 to 20 ticks.
 	retryAfter    = 500 * time.Millisecond
+	leaseTime     = 8 * tick // No follower votes for 10 ticks after a heartbeat.
 	snapshotEvery = 300
 	keptEntries   = 100
 )
@@ -44,6 +45,8 @@ type server struct {
 	state             state
 	applied, snapshot uint64
 	saving            chan pb.Snapshot // Not nil while a snapshot is being written.
+	leaderSince       time.Time
+	leaseEnd          time.Time
 }
 
 func newServer() *server {
@@ -135,6 +138,10 @@ func (s *server) accept(w *waiter) {
 		return
 	case "get", "read", "exists":
 		w.isRead = true
+		if s.leader == s.id && time.Now().Before(s.leaseEnd) {
+			w.done <- response{Type: "ok", Value: s.state.read(w.request)}
+			return
+		}
 	case "put", "write", "delete", "cas", "add":
 	default:
 		w.done <- response{Type: "unsupported"}
@@ -189,6 +196,7 @@ func (s *server) handle(ready raft.Ready) {
 	hasNewLeader := ready.SoftState != nil && ready.Lead != s.leader
 	if hasNewLeader {
 		s.leader = ready.Lead
+		s.leaderSince, s.leaseEnd = time.Now(), time.Time{}
 	}
 	if !raft.IsEmptySnap(ready.Snapshot) {
 		s.install(ready)
@@ -221,12 +229,24 @@ func (s *server) handle(ready raft.Ready) {
 	}
 	for _, w := range s.waiters {
 		if w.isRead && w.index != 0 && w.index <= s.applied {
+			s.renewLease(w.deadline.Add(-w.Wait))
 			s.answer(w, response{Type: "ok", Value: s.state.read(w.request)})
 		}
 	}
 	s.node.Advance(ready)
 	if hasNewLeader {
 		s.retry(0)
+	}
+}
+
+// renewLease takes the arrival of a read that a majority has confirmed. Only the lease bugs make use of it.
+func (s *server) renewLease(arrival time.Time) {
+	switch {
+	case arrival.Before(s.leaderSince):
+	case bug("lease-on-wall-clock"):
+		s.leaseEnd = arrival.Add(leaseTime).Round(0) // Round(0) strips the monotonic reading.
+	case bug("lease-on-monotonic-clock"):
+		s.leaseEnd = arrival.Add(leaseTime)
 	}
 }
 
