@@ -2,13 +2,23 @@
  *
  *   read           prints the clocks of `clocks[]` on one line, in nanoseconds
  *   spin MS        reads the monotonic clock for that long, then prints how often it went backwards
+ *   interrupt      lets a signal end a sleep of an hour, and prints the seconds left, or -1
+ *   timer          arms a timer for an hour, and prints the seconds left
+ *   listen         listens on a port of the loopback interface, and prints it
+ *   uring, hide    set up io_uring or make the process undumpable; print 1 after a success
  *
  * It takes the true time from CLOCK_MONOTONIC_RAW, which the shim does not change. */
+#include <errno.h>
+#include <netinet/in.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
+#include <unistd.h>
 
 #define SECOND_NS INT64_C(1000000000)
 
@@ -45,6 +55,29 @@ static long count_steps_back(int64_t duration_ns) {
   return back;
 }
 
+static void ignore(int number) {
+  (void)number;
+}
+
+static long interrupt_sleep(void) {
+  struct timespec left = {0};
+  sigaction(SIGALRM, &(struct sigaction){.sa_handler = ignore, .sa_flags = SA_RESTART}, NULL);
+  ualarm(1000, 1000);
+  const int status = nanosleep(&(struct timespec){.tv_sec = 3600}, &left), cause = errno;
+  ualarm(0, 0);
+  return status != 0 && cause == EINTR ? left.tv_sec : -1;
+}
+
+static int listen_anywhere(void) {
+  struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+  socklen_t size = sizeof address;
+  const int fd = socket(AF_INET, SOCK_STREAM, 0);
+  if (fd < 0 || bind(fd, (struct sockaddr *)&address, size) != 0 || listen(fd, 1) != 0 ||
+      getsockname(fd, (struct sockaddr *)&address, &size) != 0)
+    return -1;
+  return ntohs(address.sin_port);
+}
+
 int main(void) {
   char line[64];
   long long duration_ms;
@@ -54,6 +87,16 @@ int main(void) {
       read_clocks();
     else if (sscanf(line, "spin %lld", &duration_ms) == 1)
       printf("%ld\n", count_steps_back(duration_ms * 1000000));
+    else if (strcmp(line, "interrupt\n") == 0)
+      printf("%ld\n", interrupt_sleep());
+    else if (strcmp(line, "timer\n") == 0)
+      printf("%u\n", alarm(3600) == 0 ? alarm(0) : 0);
+    else if (strcmp(line, "listen\n") == 0)
+      printf("%d\n", listen_anywhere());
+    else if (strcmp(line, "uring\n") == 0)
+      printf("%d\n", syscall(SYS_io_uring_setup, 1, (long[15]){0}) >= 0);
+    else if (strcmp(line, "hide\n") == 0)
+      printf("%d\n", prctl(PR_SET_DUMPABLE, 0) == 0);
     else
       return 64;
   return 0;

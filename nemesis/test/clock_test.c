@@ -23,6 +23,7 @@ struct clock_watch {
   pid_t pid;
   FILE *to, *from;
   const char *wait_ms, *ways; /* If set, the program is assay-clock-waits and these are its arguments. */
+  const char *script;         /* If set, a shell with the shim runs it, with the program as $0. */
 };
 
 static char *page_path(const char *directory) {
@@ -31,14 +32,17 @@ static char *page_path(const char *directory) {
 
 static void become_reader(const struct clock_watch *watch, const char *program, char **environment, int in,
                           int out) {
+  setpgid(0, 0);
   dup2(in, STDIN_FILENO);
   dup2(out, STDOUT_FILENO);
   close(in);
   close(out);
-  for (char **entry = environment; *entry && !TRACED; entry++)
+  for (char **entry = environment; *entry && (!TRACED || watch->script); entry++)
     putenv(*entry);
   if (TRACED && !clock_tracer_join(&watch->tracer))
     _exit(126);
+  if (watch->script)
+    execl("/bin/sh", "sh", "-c", watch->script, program, (char *)NULL);
   execl(program, program, watch->wait_ms, watch->ways, (char *)NULL);
   _exit(127);
 }
@@ -325,6 +329,119 @@ Test(clock, timers_that_were_armed_before_the_fault_follow_it) {
   set_line(&watch, CLOCK_LEAD_MAX_NS + 1, CLOCK_LEAD_MAX_NS + 1, 1e5);
   watch_free(&watch);
 }
+
+static int64_t ask(struct clock_watch *watch, const char *command) {
+  send_command(watch, command);
+  return number(watch);
+}
+
+Test(clock, the_time_left_is_on_the_own_clock) {
+  struct clock_watch watch = watch_new();
+  set(&watch, 0, 0.25);
+  const int64_t left_s[] = {ask(&watch, "interrupt"), ask(&watch, "timer")};
+  for (size_t i = 0; i < ARRAY_SIZE(left_s); i++)
+    cr_expect(left_s[i] > 3000 && left_s[i] <= 3600, "%zu: %lld s", i, (long long)left_s[i]);
+  watch_free(&watch);
+}
+
+/* A helper without a socket may read the clock without counting as the server. */
+Test(clock, a_watch_finds_the_sockets_of_a_reader) {
+  struct clock_watch watch = watch_new();
+  set(&watch, HOUR_NS, 1);
+  clock_page_watch(watch.page, 1);
+  check_clocks(&watch);
+  cr_expect_eq(clock_page_end_watch(watch.page) & READER_LISTENS, 0);
+  const int port = (int)ask(&watch, "listen");
+  for (int is_right = 0; is_right < 2; is_right++) {
+    clock_page_watch(watch.page, is_right ? port : 1);
+    while (!(watch.page->readers & READER_LISTENS))
+      check_clocks(&watch);
+    cr_expect_eq((clock_page_end_watch(watch.page) & READER_HAS_PORT) != 0, is_right);
+  }
+  watch_free(&watch);
+}
+
+#if TRACED
+/* -- What only the tracer does -- */
+
+Test(clock, waits_that_began_before_the_fault_follow_it) {
+  struct clock_watch watch = page_new();
+  start_waits(&watch, "1800000", "calls");
+  set_line(&watch, CLOCK_LEAD_MAX_NS + 1, CLOCK_LEAD_MAX_NS + 1, 1e5);
+  watch_free(&watch);
+}
+
+Test(clock, waits_keep_their_deadlines_across_pauses_and_ignored_signals) {
+  struct clock_watch watch = page_new();
+  set_line(&watch, -HOUR_NS, 0, 1e-4);
+  start_waits(&watch, "200", "calls");
+  const int signals[] = {SIGWINCH, SIGSTOP, SIGCONT};
+  for (size_t i = 0; i < 3 * ARRAY_SIZE(signals); i++) {
+    kill(-watch.pid, signals[i % ARRAY_SIZE(signals)]);
+    usleep(20000);
+  }
+  set(&watch, 0, 1);
+  watch_free(&watch);
+}
+
+static bool is_traced(pid_t pid) {
+  char path[32];
+  struct bytes status = {0};
+  snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+  cr_assert_eq(file_read(path, &status, NULL), 0);
+  const bool is_free = memmem(status.data, status.size, "TracerPid:\t0", strlen("TracerPid:\t0"));
+  bytes_free(&status);
+  return !is_free;
+}
+
+/* A program with both the shim and the replaced vDSO would see the offset twice. */
+Test(clock, every_program_sees_the_offset_once) {
+  const char *const scripts[] = {"exec \"$0\"", "env -u LD_PRELOAD sh -c 'exec \"$0\"' \"$0\"; exit $?",
+                                 "exec env -u LD_PRELOAD env LD_PRELOAD=\"$LD_PRELOAD\" \"$0\"",
+                                 "\"$0-static\"; exit $?"};
+  for (size_t i = 0; i < ARRAY_SIZE(scripts); i++) {
+    struct clock_watch watch = page_new();
+    watch.script = scripts[i];
+    set(&watch, HOUR_NS, 1);
+    watch_start(&watch);
+    check_clocks(&watch);
+    cr_expect(clock_page_seen(watch.page), "%s", scripts[i]);
+    watch_free(&watch);
+  }
+}
+
+Test(clock, a_server_with_the_shim_is_released) {
+  struct clock_watch watch = page_new();
+  watch.script = "exec \"$0\"";
+  watch_start(&watch);
+  const int port = (int)ask(&watch, "listen");
+  cr_expect(is_traced(watch.pid));
+  watch.page->port = port;
+  while (is_traced(watch.pid))
+    usleep(1000);
+  set(&watch, HOUR_NS, 1);
+  check_clocks(&watch);
+  watch_free(&watch);
+}
+
+Test(clock, io_uring_is_refused) {
+  struct clock_watch watch = watch_new();
+  cr_expect_null(clock_tracer_refusal(watch.page));
+  const bool has_ring = ask(&watch, "uring");
+  cr_expect_eq(watch.page->refusal, has_ring ? REFUSAL_IO_URING : REFUSAL_NONE);
+  watch_free(&watch);
+}
+
+Test(clock, a_program_that_hides_its_memory_is_skewed_or_refused) {
+  struct clock_watch watch = watch_new();
+  cr_assert(ask(&watch, "hide"));
+  set(&watch, 0, 0.25);
+  const int64_t left_s = ask(&watch, "interrupt");
+  cr_expect(left_s > 3000 && left_s <= 3600);
+  cr_expect_eq(watch.page->refusal, geteuid() == 0 ? REFUSAL_NONE : REFUSAL_MEMORY);
+  watch_free(&watch);
+}
+#endif
 
 /* -- Readers of the page --------------------------------------------------------------------------------- */
 

@@ -16,16 +16,18 @@ valid partition,pause,kill 3 partition
 if have fuse; then
   valid disk-power-loss-all,disk-slow-all 1 disk-power-loss-all
 fi
-# etcd supports neither clock nor snapshot faults, and cannot demote a member.
+# etcd supports no snapshot faults, and cannot demote a member.
 swarm=("$assay" run --system etcd --seed 61 --time 3s --final 200ms --store "$store")
-expect 0 'with [0-9]+ membership fault' "${swarm[@]}" --nemesis clock,snapshot,membership-demote,membership-transfer,swarm
+expect 0 'with [0-9]+ membership fault' "${swarm[@]}" --nemesis snapshot,membership-demote,membership-transfer,swarm
 expect 2 'the cluster was not started' "${swarm[@]}" --nemesis snapshot,swarm
-expect 2 'do not get the time from the C library' "${swarm[@]}" --nemesis clock,swarm
+expect 0 'with [0-9]+ clock fault' "${swarm[@]}" --nemesis clock-jump-forward,swarm
 expect 0 'with [0-9]+ clock fault' "$assay" run --system examples/toy --nodes 1 --nemesis clock-jump-forward,swarm --time 3s \
   --final 200ms --clients 2 --floor 1 --store "$store"
 system=$scratch/versioned
 mkdir "$system"
 sed 's/cas-register/versioned-key-value/' "$(dirname "$0")/../../../systems/etcd/system" >"$system/system"
+echo 'clock shim' >>"$system/system"
+expect 2 'do not read the injected clock' "${swarm[@]}" --system "$system" --nemesis clock,swarm
 expect 0 'get "k1" -> ok \[2,8\]' "$assay" system try "$system"
 valid partition,pause,kill 3 partition
 expect_nothing_left "after the runs"

@@ -41,7 +41,7 @@ describe "start date >\$DATA/settings; exec $toy serve db"
 expect 2 'wrote nothing' run --nemesis disk-power-loss-all --time 4s --fault-duration 100ms --fault-interval 500ms
 describe "start while sleep 0.1; do date; done >\$DATA/messages & exec $toy serve db"
 expect 2 'no node synced' under disk-power-loss-all
-describe "start /usr/bin/python3 -m http.server -b 127.0.0.1 & exec env -u LD_PRELOAD $serve"
+describe "start /usr/bin/python3 -m http.server -b 127.0.0.1 & exec env -u LD_PRELOAD $serve" "clock shim"
 expect 2 'did not read the wrong clock' under clock-jump-forward "$first"
 jq '.faults += [{fault: "pause", targets: ["n2"], at_ms: 400, for_ms: 100}]' faults.json >both.json
 OWN_PORT=6379 expect 0 'Not exercised: fault:clock-jump-forward' run --schedule both.json
