@@ -17,23 +17,35 @@ static bool can_follow(const struct fault *fault) {
   return strcmp(fault->description.name, "partition-one") == 0;
 }
 
-static size_t select_faults(const char *list, const struct facts *facts, const struct fault **faults) {
+/* A fast clock at the others is like a slow one at the holder, but takes far longer to heal. */
+static bool can_accompany(const struct fault *fault) {
+  return fault->kind == FAULT_CLOCK_JUMP || (fault->kind == FAULT_CLOCK_DRIFT && fault->backwards);
+}
+
+static size_t select_faults(const char *list, bool (*suits)(const struct fault *), const struct facts *facts,
+                            const struct fault **faults) {
   size_t count = 0, kept = 0;
   catalogue_select(list, faults, &count, NULL);
   for (size_t i = 0; i < count; i++)
-    if (can_follow(faults[i]) && !(facts && fault_unsuitable(faults[i], facts, NULL)))
+    if (suits(faults[i]) && !(facts && fault_unsuitable(faults[i], facts, NULL)))
       faults[kept++] = faults[i];
   return kept;
+}
+
+/* A mix such as `all` brings no wrong clocks, which a correct system may rule out. */
+static size_t select_clocks(const char *list, const struct facts *facts, const struct fault **faults) {
+  return strstr(list, "clock") ? select_faults(list, can_accompany, facts, faults) : 0;
 }
 
 int fault_follow_ups_check(const char *list, struct error *error) {
   const struct fault *faults[FAULTS_MAX];
   const int status = fault_list_check(list, error);
-  if (status != 0 || select_faults(list, NULL, faults) > 0)
+  if (status != 0 || select_faults(list, can_follow, NULL, faults) > 0 ||
+      select_clocks(list, NULL, faults) > 0)
     return status;
   return error_set(
       error, ERR_BAD_INPUT,
-      "--follow-up %.60s has no fault that can follow another: use partition-one, or a kill, stop, "
+      "--follow-up %.60s has no fault that can follow another: use clock, partition-one, or a kill, stop, "
       "pause or power loss with -one or -all",
       list);
 }
@@ -42,8 +54,11 @@ void follow_ups_init(struct follow_ups *follow_ups, const char *list, uint64_t s
                      const struct facts *facts) {
   *follow_ups = (struct follow_ups){.list = list, .nodes = facts->nodes, .scale_ns = scale_ns};
   random_seed(&follow_ups->random, seed ^ 0x666f6c6c6f77);
-  if (list)
-    follow_ups->count = select_faults(list, facts, follow_ups->faults);
+  if (list) {
+    follow_ups->count = select_faults(list, can_follow, facts, follow_ups->faults);
+    follow_ups->clocks.dealt = follow_ups->clocks.count =
+        select_clocks(list, facts, follow_ups->clocks.faults);
+  }
   assert(follow_ups->count == 0 || scale_ns > 0);
 }
 
@@ -100,6 +115,37 @@ bool follow_up_of_election(struct follow_ups *follow_ups, const struct aim *acti
   const unsigned voters = ((1u << follow_ups->nodes) - 1) & ~(active ? targets_of(active) : 0);
   return random_chance(&follow_ups->random, ELECTION_CHANCE) &&
          draw_plan(follow_ups, faults, count, voters, plan);
+}
+
+bool follow_up_of_onset(struct follow_ups *follow_ups, const struct aim *installed, int64_t left_ns,
+                        struct nemesis_plan *plan) {
+  const unsigned all = (1u << follow_ups->nodes) - 1, cut_off = targets_of(installed);
+  if (follow_ups->clocks.count == 0 || installed->fault->kind != FAULT_PARTITION || cut_off == 0 ||
+      cut_off == all)
+    return false;
+  const struct fault *fault = deck_deal(&follow_ups->clocks, &follow_ups->random);
+  *plan = (struct nemesis_plan){.fault = fault,
+                                .drawn = true,
+                                .duration_ns = left_ns,
+                                .aim = random_split(&follow_ups->random),
+                                .followed = fault->backwards ? cut_off : all & ~cut_off,
+                                .accompanies = true};
+  return true;
+}
+
+int follow_up_aim_clock(const struct nemesis_plan *plan, const struct facts *facts, struct aim *aim,
+                        struct error *error) {
+  assert(plan->accompanies && can_accompany(plan->fault));
+  const struct drawn_number *strength = &plan->fault->numbers[0];
+  const int role = facts->role ? facts_find_role(facts, facts->role) : -1;
+  *aim = (struct aim){.fault = plan->fault};
+  aim_set(aim, strength->name, strength->draw == DRAW_SLOWER ? 1 / (1 + strength->high) : strength->high);
+  for (size_t i = 0; i < facts->nodes; i++)
+    aim->targets[i] =
+        (plan->followed >> i & 1) && !facts->outside[i] && (role < 0 || facts->roles.of[i] == (size_t)role);
+  return targets_of(aim) != 0
+             ? 0
+             : error_set(error, ERR_UNAVAILABLE, "no node on that side of the partition has the role");
 }
 
 void follow_up_restrict(const struct nemesis_plan *plan, struct facts *facts) {

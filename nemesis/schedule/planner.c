@@ -52,7 +52,7 @@ void planner_init(struct planner *planner, uint64_t seed, const struct fault *co
   planner->turn = planner->family_count;
 }
 
-static const struct fault *deal(struct deck *deck, struct random *random) {
+const struct fault *deck_deal(struct deck *deck, struct random *random) {
   assert(deck->count > 0);
   if (deck->dealt == deck->count) {
     random_shuffle(random, deck->faults, deck->count, sizeof(const struct fault *));
@@ -99,11 +99,12 @@ bool planner_next(struct planner *planner, struct nemesis_plan *plan) {
   const bool at_primary =
       family->at_primary.count > 0 && (family->others.count == 0 || !family->primary_last);
   family->primary_last = at_primary;
-  *plan = (struct nemesis_plan){.drawn = true,
-                                .number = ++planner->planned,
-                                .fault = deal(at_primary ? &family->at_primary : &family->others, random),
-                                .wait_ns = planner_around(random, planner->interval_ns),
-                                .duration_ns = planner_around(random, planner->duration_ns)};
+  *plan =
+      (struct nemesis_plan){.drawn = true,
+                            .number = ++planner->planned,
+                            .fault = deck_deal(at_primary ? &family->at_primary : &family->others, random),
+                            .wait_ns = planner_around(random, planner->interval_ns),
+                            .duration_ns = planner_around(random, planner->duration_ns)};
   if (plan->duration_ns < plan->fault->duration_min_ns)
     plan->duration_ns = plan->fault->duration_min_ns;
   const struct fault *last = planner->last;

@@ -31,6 +31,7 @@ struct nemesis_plan {
   int removed_primary; /* Set with the targets: the primary's number if failover_is_expected(), or 0. */
   unsigned followed;  /* For a follow-up (follow_up.h), the nodes that it may hit; bit 0 is the first node. */
   bool awaits_return; /* `wait_ns` counts from when one of them is back in service. */
+  bool accompanies;   /* It is a clock fault that begins and ends with a partition. */
 };
 
 /* Faults in random order, dealt one at a time. The deck is reshuffled when it runs out. */
@@ -38,6 +39,9 @@ struct deck {
   const struct fault *faults[FAULTS_MAX];
   size_t count, dealt;
 };
+
+/* The deck must not be empty. */
+const struct fault *deck_deal(struct deck *deck, struct random *random);
 
 struct planner_family {
   const char *name;

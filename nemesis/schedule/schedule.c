@@ -27,7 +27,8 @@ static void plan_next(struct schedule *schedule, int64_t last_ns) {
 }
 
 static bool can_follow_up(const struct schedule *schedule) {
-  return schedule->follow_ups.count > 0 && schedule->has_next && !schedule->next.followed;
+  return schedule->follow_ups.count + schedule->follow_ups.clocks.count > 0 && schedule->has_next &&
+         !schedule->next.followed;
 }
 
 /* A node that never acknowledges writes, as many followers do, counts as back after the scale of follow-ups.
@@ -284,8 +285,13 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
   if (known.drawn && list && catalogue_pick_role(list, fault, facts, random_next(&copy), role) && role[0])
     facts_set_role(&known, role);
   follow_up_restrict(schedule_plan(schedule, which), &known);
-  int status = which == WHICH_DRAWN ? fault_aim(fault, &known, &schedule->next.aim, aim, error)
-                                    : planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
+  int status;
+  if (which != WHICH_DRAWN)
+    status = planned_fault_aim(pending_entry(schedule, which), &known, aim, error);
+  else if (schedule->next.accompanies)
+    status = follow_up_aim_clock(&schedule->next, &known, aim, error);
+  else
+    status = fault_aim(fault, &known, &schedule->next.aim, aim, error);
   if (status == 0)
     status = aim_check_effect(aim, facts, error);
   if (status == 0 && fault_is_crash_point(fault))
@@ -356,6 +362,10 @@ void schedule_installed(struct schedule *schedule, size_t which, const struct ai
   start_active_period(schedule, &present, now_ns);
   add_present(schedule, which, &present, now_ns);
   extend_overlapped(schedule, schedule->present_count - 1, present.heal_ns);
+  struct nemesis_plan plan;
+  if (present.plan.drawn && can_follow_up(schedule) && schedule->present_count < OVERLAP_MAX &&
+      follow_up_of_onset(&schedule->follow_ups, aim, present.heal_ns - now_ns, &plan))
+    follow_up(schedule, &plan, now_ns);
 }
 
 void schedule_began(struct schedule *schedule, size_t which, const struct aim *aim,
@@ -452,6 +462,9 @@ void schedule_healed(struct schedule *schedule, size_t which, int64_t now_ns) {
       healed->failed.code == 0 &&
       follow_up_of_heal(&schedule->follow_ups, &healed->plan, &healed->aim, &plan))
     follow_up(schedule, &plan, now_ns);
+  for (size_t i = 0; healed->plan.drawn && i < schedule->present_count; i++)
+    if (schedule->present[i].plan.accompanies)
+      schedule->present[i].heal_ns = earlier(schedule->present[i].heal_ns, now_ns);
   schedule->present_count--;
   memmove(&schedule->present[which], &schedule->present[which + 1],
           (schedule->present_count - which) * sizeof *schedule->present);

@@ -6,6 +6,7 @@
 #include "nemesis/schedule/schedule.h"
 
 #define POINTS(suffix) CRASH_POINT "-kill-" suffix "," CRASH_POINT "-power-" suffix
+#define LEASE_CLOCKS "clock-jump-back,clock-jump-forward,clock-drift-slow"
 
 /* The first round takes them in this order, so that a short search has the most productive ones. */
 const struct episode episodes[] = {
@@ -14,6 +15,8 @@ const struct episode episodes[] = {
     {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300,
      .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2},
     {"named", "none", "none", 400, 1200, .follow_ups = FOLLOW_UPS_USUAL, .is_of_named = true},
+    {"lease", "partition-primary", "partition-one", 700, 1000, VARIATION_SHORT_TIMEOUT, "failover:partition",
+     .premise = LEASE_CLOCKS, .follow_ups = LEASE_CLOCKS, .length = 3},
     {UPGRADE, "kill-primary,kill-one,partition-primary", UPGRADE, 500, 1000, .partner = UPGRADE, .length = 2},
     {"outage", "kill-all", "kill-majority", 700, 300},
     {"admin", "kill-primary,kill-one,partition-primary", ACTION, 500, 1500, .partner = ACTION, .length = 2},

@@ -5,7 +5,7 @@
 
 #include "harness/campaign/search/variations.h"
 
-#define STRATEGY_EPISODES 29
+#define STRATEGY_EPISODES 30
 #define FOLLOW_UPS_USUAL "kill-one,disk-power-loss-one"
 
 struct episode {
@@ -18,7 +18,7 @@ struct episode {
   const char *partner; /* Faults that take turns with the others */
   const char *strikes; /* Faults that come at their own pace, and so during the others */
   int64_t strike_every_ms;
-  const char *premise;    /* A fault that must be allowed, because strikes can overlap and hit all nodes */
+  const char *premise;    /* One of these faults must be allowed, such as kill-all if strikes can overlap. */
   const char *follow_ups; /* Other episodes have FOLLOW_UPS_USUAL in some runs. */
   enum { ANY_RATE, FULL_RATE, LOW_RATE } rate; /* At a low rate, no snapshot erases a wrong log. */
   int64_t length;   /* Multiplies the load, if it needs many faults that each take seconds */

@@ -1,5 +1,6 @@
 /* Runs the schedule with follow-ups against a cluster that elects, rejoins and writes at fixed times. */
 #include <criterion/criterion.h>
+#include <stdlib.h>
 
 #include "nemesis/schedule/schedule.h"
 
@@ -16,14 +17,21 @@ struct scenario {
 struct tally {
   const struct fault *ordinary[400];
   size_t count;
-  int after_heal, after_election, power_losses;
+  int after_heal, after_election, power_losses, clocks_behind, clocks_ahead;
   int64_t soonest_ns, latest_ns; /* From a heal to its follow-up */
 };
 
 static void check_follow_up(const struct schedule *schedule, const struct aim *aim, const struct aim *healed,
                             int64_t since_ns, struct tally *tally) {
   tally->power_losses += aim->fault->kind == FAULT_POWER_LOSS;
-  if (schedule->present_count > 0) {
+  if (aim->fault->touches & TOUCHES_CLOCKS) {
+    cr_assert(schedule->present_count == 1 && schedule->present->plan.fault->kind == FAULT_PARTITION);
+    cr_assert_eq(schedule->next_ns, schedule->present->installed_ns);
+    for (size_t i = 0; i < 3; i++)
+      cr_assert_eq(aim->targets[i] == schedule->present->aim.targets[i], aim->fault->backwards);
+    cr_assert(aim_get(aim, "offset_ms") == 36e6 || aim_get(aim, "rate") == 0.1);
+    ++*(aim->fault->backwards ? &tally->clocks_behind : &tally->clocks_ahead);
+  } else if (schedule->present_count > 0) {
     cr_assert(faults_may_overlap(aim->fault, schedule->present->plan.fault));
     for (size_t i = 0; i < 3; i++)
       cr_assert_not(aim->targets[i] && schedule->present->aim.targets[i]);
@@ -63,6 +71,8 @@ static struct tally run(struct scenario scenario, uint64_t seed) {
       healed = schedule.present[which].aim;
       healed_ns = now_ns;
       schedule_healed(&schedule, which, now_ns);
+      cr_assert(schedule.present_count == 0 || !schedule.present->plan.accompanies ||
+                schedule.present->heal_ns <= now_ns);
     }
     if (scenario.elects && schedule.present_count > 0 && schedule.present->aim.targets[facts.primary] &&
         now_ns - schedule.present->installed_ns >= ELECTION_NS)
@@ -113,6 +123,16 @@ Test(follow_up, the_seed_keeps_its_other_faults) {
 
 Test(follow_up, a_list_needs_a_fault_that_can_follow) {
   cr_expect_eq(fault_follow_ups_check("kill,clock", NULL), 0);
-  cr_expect_eq(fault_follow_ups_check("kill-primary,clock", NULL), ERR_BAD_INPUT);
+  cr_expect_eq(fault_follow_ups_check("kill-primary,clock-strobe", NULL), ERR_BAD_INPUT);
   cr_expect_eq(fault_follow_ups_check("kil", NULL), ERR_BAD_INPUT);
+}
+
+Test(follow_up, a_named_clock_fault_accompanies_each_partition) {
+  for (uint64_t seed = 0; seed < SEEDS; seed++) {
+    const struct tally tally = run((struct scenario){"partition-primary", "clock", true}, seed);
+    cr_assert_geq(tally.clocks_behind + tally.clocks_ahead + 1, (int)tally.count);
+    cr_assert_leq(abs(tally.clocks_behind - 2 * tally.clocks_ahead), 2);
+  }
+  cr_expect_eq(run((struct scenario){"kill-one", "clock"}, 1).clocks_behind, 0);
+  cr_expect_eq(run((struct scenario){"partition-primary", "all", true}, 1).clocks_behind, 0);
 }

@@ -193,6 +193,23 @@ Test(strategy, a_named_fault_comes_second_and_does_not_take_over) {
   }
 }
 
+Test(strategy, leases_are_attacked_early_and_only_with_clock_faults) {
+  for (int has_clocks = 0; has_clocks < 2; has_clocks++) {
+    settings.nemesis = has_clocks ? "survivable,clock" : "survivable";
+    settings.nemesis_given = true;
+    strategy_free(&strategy);
+    strategy_init(&strategy, &settings);
+    int attacks = 0;
+    for (int64_t seed = 0; seed < 6; seed++) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+      attacks += strcmp(run.name, "lease") == 0 && strstr(run.settings.follow_ups, "clock-drift-slow");
+      finish(&run, true);
+    }
+    cr_expect_eq(attacks, has_clocks);
+  }
+}
+
 Test(strategy, each_episode_takes_each_model_in_turn) {
   words_add_all(&description.models, (const char *const[]){"key-value", "counter", NULL});
   description.model = description.models.items[0];
