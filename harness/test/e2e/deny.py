@@ -1,6 +1,6 @@
 """Runs a command under a seccomp filter that fails one system call.   usage: deny.py CALL COMMAND...
 
-CALL is netfilter for socket(AF_NETLINK, ..., NETLINK_NETFILTER), userns for clone(CLONE_NEWUSER), or seccomp.
+CALL is netfilter for socket(AF_NETLINK, ..., NETLINK_NETFILTER), userns for clone(CLONE_NEWUSER), seccomp or ptrace.
 """
 import ctypes
 import errno
@@ -9,10 +9,11 @@ import platform
 import struct
 import sys
 
-socket, clone, seccomp = {"x86_64": (41, 56, 317), "aarch64": (198, 220, 277)}[platform.machine()]
+socket, clone, seccomp, ptrace = {"x86_64": (41, 56, 317, 101), "aarch64": (198, 220, 277, 117)}[platform.machine()]
 LOAD, EQUAL, HAS_BIT, RETURN = 0x20, 0x15, 0x45, 0x06
 tests, error = {"netfilter": ([(0, EQUAL, socket), (16, EQUAL, 16), (32, EQUAL, 12)], errno.EPROTONOSUPPORT),
                 "seccomp": ([(0, EQUAL, seccomp)], errno.EPERM),
+                "ptrace": ([(0, EQUAL, ptrace)], errno.EPERM),
                 "userns": ([(0, EQUAL, clone), (16, HAS_BIT, 0x10000000)], errno.EPERM)}[sys.argv[1]]
 code = []
 for i, (offset, jump, value) in enumerate(tests):
