@@ -124,6 +124,31 @@ void clock_environment_free(char **environment) {
   free((void *)environment);
 }
 
+/* Each sample is too small by the time between its two readings, so the largest is the best. */
+static int64_t measure_ahead_ns(clockid_t clock) {
+  int64_t best_ns = INT64_MIN;
+  for (int sample = 0; sample < 8; sample++) {
+    struct timespec now = {0};
+    clock_gettime(clock, &now);
+    const int64_t ahead_ns = now.tv_sec * NS_PER_S + now.tv_nsec - time_monotonic_ns();
+    best_ns = ahead_ns > best_ns ? ahead_ns : best_ns;
+  }
+  return best_ns;
+}
+
+/* The error of a measurement is ignored, because a change would make a drifting clock jump. */
+static void update_ahead(struct clock_page *page) {
+  static const clockid_t alike[][3] = {{CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_REALTIME_ALARM},
+                                       {CLOCK_BOOTTIME, CLOCK_BOOTTIME, CLOCK_BOOTTIME_ALARM},
+                                       {CLOCK_TAI, CLOCK_TAI, CLOCK_TAI}};
+  for (size_t i = 0; i < ARRAY_SIZE(alike); i++) {
+    const int64_t ahead_ns = measure_ahead_ns(alike[i][0]);
+    if (llabs(ahead_ns - page->ahead_ns[alike[i][0]]) > LEAD_NS / 10)
+      for (size_t j = 0; j < ARRAY_SIZE(alike[i]); j++)
+        page->ahead_ns[alike[i][j]] = ahead_ns;
+  }
+}
+
 int clock_page_open(const char *path, struct clock_page **opened, struct error *error) {
   /* Always create a new file, so that a process that still maps the old one is not affected. */
   unlink(path);
@@ -139,6 +164,7 @@ int clock_page_open(const char *path, struct clock_page **opened, struct error *
     return status;
   const struct clock_line right = {.from_ns = time_monotonic_ns(), .rate = 1};
   page->lines[0] = page->lines[1] = (struct clock_lines){.before = right, .now = right};
+  update_ahead(page);
   page->readers = READERS_ALL;
   page->magic = CLOCK_PAGE_MAGIC;
   *opened = page;
@@ -172,6 +198,7 @@ int clock_page_set(struct clock_page *page, const struct clock_setting *setting,
   const int status = clock_setting_check(setting, error);
   if (status != 0)
     return status;
+  update_ahead(page);
   const uint64_t sequence = atomic_load_explicit(&page->sequence, memory_order_relaxed);
   struct clock_lines next = {.before = page->lines[sequence & 1].now};
   const int64_t from_ns = time_monotonic_ns() + LEAD_NS;

@@ -61,6 +61,9 @@ struct clock_page {
   _Atomic uint32_t readers; /* Since clock_page_watch(); READERS_ALL while there is no watch. */
   struct clock_lines lines[2];
   _Atomic uint32_t refusal; /* An enum clock_refusal. It is never cleared. */
+  /* How far each true clock was ahead of CLOCK_MONOTONIC at the last setting. That changes only if the
+   * machine's clock is set, or if it is suspended. */
+  _Atomic int64_t ahead_ns[CLOCK_TAI + 1];
 };
 
 /* Returns a consistent copy of the lines. Read the true clock before calling this: if a newer setting arrives
@@ -119,21 +122,20 @@ static inline bool clock_is_skewed(clockid_t clock) {
 
 /* Returns the node's reading of a skewed clock. `true_ns` reads one of the kernel's clocks.
  *
- * A thread that was preempted between reading the clock and reading the page may find that the page no longer
- * has the line of that moment, and tries again. The coarse clock lags anyway and needs no second try. */
+ * The result depends on a single reading. A second one for the drift would let a slow clock step back. */
 static inline int64_t clock_page_time_ns(const struct clock_page *page, clockid_t clock,
                                          int64_t (*true_ns)(clockid_t)) {
-  const clockid_t monotonic = clock == CLOCK_MONOTONIC_COARSE ? clock : CLOCK_MONOTONIC;
-  int64_t now_ns, monotonic_ns;
-  struct clock_lines lines;
+  int64_t own_ns;
+  uint64_t sequence;
   do {
-    now_ns = true_ns(clock);
-    monotonic_ns = clock == monotonic ? now_ns : true_ns(monotonic);
-    lines = clock_page_read(page);
-  } while (monotonic_ns < lines.before.from_ns && monotonic == CLOCK_MONOTONIC);
-  const struct clock_line *line = clock_line_at(&lines, monotonic_ns);
-  return now_ns + (clock_is_wall(clock) ? line->wall_ns : line->monotonic_ns) +
-         clock_line_drift(line, monotonic_ns);
+    sequence = atomic_load_explicit(&page->sequence, memory_order_acquire);
+    const int64_t now_ns = true_ns(clock), monotonic_ns = now_ns - page->ahead_ns[clock];
+    const struct clock_line *line = clock_line_at(&page->lines[sequence & 1], monotonic_ns);
+    own_ns = now_ns + (clock_is_wall(clock) ? line->wall_ns : line->monotonic_ns) +
+             (line->rate == 1 ? 0 : clock_line_drift(line, monotonic_ns));
+    atomic_thread_fence(memory_order_acquire);
+  } while (atomic_load_explicit(&page->sequence, memory_order_relaxed) != sequence);
+  return own_ns;
 }
 
 #endif

@@ -1,7 +1,7 @@
 /* clock_reader.c: a program that prints its clocks and is unaware of the shim. Its commands are:
  *
  *   read           prints the clocks of `clocks[]` on one line, in nanoseconds
- *   spin MS        reads the monotonic clock for that long, then prints how often it went backwards
+ *   spin MS CLOCK  reads the clock of that number for that long, then prints how often it went backwards
  *   interrupt      lets a signal end a sleep of an hour, and prints the seconds left, or -1
  *   timer          arms a timer for an hour, and prints the seconds left
  *   listen         listens on a port of the loopback interface, and prints it
@@ -44,11 +44,11 @@ static void read_clocks(void) {
          (long long)now_ns(CLOCK_MONOTONIC_COARSE));
 }
 
-static long count_steps_back(int64_t duration_ns) {
+static long count_steps_back(int64_t duration_ns, clockid_t clock) {
   long back = 0;
   const int64_t end_ns = now_ns(CLOCK_MONOTONIC_RAW) + duration_ns;
-  for (int64_t last = now_ns(CLOCK_MONOTONIC); now_ns(CLOCK_MONOTONIC_RAW) < end_ns;) {
-    const int64_t now = now_ns(CLOCK_MONOTONIC);
+  for (int64_t last = now_ns(clock); now_ns(CLOCK_MONOTONIC_RAW) < end_ns;) {
+    const int64_t now = now_ns(clock);
     back += now < last;
     last = now;
   }
@@ -81,12 +81,13 @@ static int listen_anywhere(void) {
 int main(void) {
   char line[64];
   long long duration_ms;
+  clockid_t clock;
   setvbuf(stdout, NULL, _IOLBF, 0);
   while (fgets(line, sizeof line, stdin))
     if (strcmp(line, "read\n") == 0)
       read_clocks();
-    else if (sscanf(line, "spin %lld", &duration_ms) == 1)
-      printf("%ld\n", count_steps_back(duration_ms * 1000000));
+    else if (sscanf(line, "spin %lld %d", &duration_ms, &clock) == 2)
+      printf("%ld\n", count_steps_back(duration_ms * 1000000, clock));
     else if (strcmp(line, "interrupt\n") == 0)
       printf("%ld\n", interrupt_sleep());
     else if (strcmp(line, "timer\n") == 0)

@@ -246,9 +246,20 @@ Test(clock, a_monotonic_clock_never_goes_back) {
   struct clock_watch watch = watch_new();
   struct random random;
   random_seed(&random, 4);
-  send_command(&watch, "spin 400");
-  for (int i = 0; i < 100; i++)
-    set(&watch, 0, i % 3 == 2 ? 1 : exp(6 * (random_unit(&random) - 0.5)));
+  _Static_assert(CLOCK_MONOTONIC == 1 && CLOCK_BOOTTIME == 7, "the commands have these numbers");
+  for (int boot = 0; boot < 2; boot++) {
+    send_command(&watch, boot ? "spin 200 7" : "spin 400 1");
+    for (int i = 0; i < 100; i++)
+      set(&watch, 0, i % 3 == 2 ? 1 : exp(6 * (random_unit(&random) - 0.5)));
+    cr_expect_eq(number(&watch), 0);
+  }
+  watch_free(&watch);
+}
+
+Test(clock, a_slow_wall_clock_never_goes_back) {
+  struct clock_watch watch = watch_new();
+  set(&watch, 0, 0.1);
+  send_command(&watch, "spin 50 0");
   cr_expect_eq(number(&watch), 0);
   watch_free(&watch);
 }
