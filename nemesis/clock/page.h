@@ -129,8 +129,12 @@ static inline int64_t clock_page_time_ns(const struct clock_page *page, clockid_
   uint64_t sequence;
   do {
     sequence = atomic_load_explicit(&page->sequence, memory_order_acquire);
-    const int64_t now_ns = true_ns(clock), monotonic_ns = now_ns - page->ahead_ns[clock];
-    const struct clock_line *line = clock_line_at(&page->lines[sequence & 1], monotonic_ns);
+    const struct clock_lines *lines = &page->lines[sequence & 1];
+    const int64_t now_ns = true_ns(clock);
+    int64_t monotonic_ns = now_ns - page->ahead_ns[clock];
+    if (clock == CLOCK_REALTIME_COARSE && monotonic_ns < lines->now.from_ns)
+      monotonic_ns = lines->now.from_ns; /* It shows a jump at once, and not after the kernel's next tick. */
+    const struct clock_line *line = clock_line_at(lines, monotonic_ns);
     own_ns = now_ns + (clock_is_wall(clock) ? line->wall_ns : line->monotonic_ns) +
              (line->rate == 1 ? 0 : clock_line_drift(line, monotonic_ns));
     atomic_thread_fence(memory_order_acquire);
