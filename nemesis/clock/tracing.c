@@ -71,7 +71,7 @@ int clock_tracer_start(struct clock_tracer *tracer, const char *page_path, const
   *tracer = (struct clock_tracer){0};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
     return error_set_errno(error, ERR_IO, "cannot create a socket for the clock tracer");
-  /* The kernel tells the tracer who joins, and translates the pid from the node's namespace. */
+  /* The kernel passes on the pid of each sender, translated from the namespace of the node. */
   setsockopt(pair[1], SOL_SOCKET, SO_PASSCRED, &(int){1}, sizeof(int));
   setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){.tv_sec = ANSWER_TIMEOUT_S},
              sizeof(struct timeval));
