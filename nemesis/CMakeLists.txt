@@ -16,7 +16,7 @@ add_library(assay-nemesis STATIC
   disk/contents.c disk/descriptor.c disk/file_undo.c disk/page_cache.c
   disk/sync/sync_all.c disk/sync/sync_filter.c disk/sync/sync_listener.c
   share/share.c share/daemon.c share/requests.c share/listings.c
-  clock/clock.c clock/host_clock.c clock/tracing.c)
+  clock/clock.c clock/host_clock.c clock/program.c clock/tracing.c)
 target_link_libraries(assay-nemesis PUBLIC assay-systems assay-faults assay-histories assay-base PkgConfig::libuv
                       PRIVATE m Threads::Threads PkgConfig::fuse3 PkgConfig::jansson PkgConfig::libnl_3_0 PkgConfig::libnl_route_3_0 PkgConfig::libnftables)
 

@@ -107,7 +107,8 @@ int nemesis_install_due(struct nemesis *nemesis, size_t which, bool may_retry, s
   if (plan.fault->kind != FAULT_COMMAND)
     end_shard_turn(nemesis, &aim);
   servers_watch(&nemesis->servers, nemesis->cluster, &aim);
-  nemesis_write_history(nemesis, true, "install", value, time_monotonic_ns());
+  const int64_t began_ns = time_monotonic_ns();
+  nemesis_write_history(nemesis, true, "install", value, began_ns);
   const int status = fault_ops_of(plan.fault)->install(nemesis->cluster, &aim, error);
   if (status == GOES_ON) {
     json_decref(value);
@@ -128,7 +129,8 @@ int nemesis_install_due(struct nemesis *nemesis, size_t which, bool may_retry, s
   nemesis_write_history(nemesis, false, "install", value, now_ns);
   const struct fault_observation observation = nemesis_observation(nemesis, now_ns);
   json_object_set_new(value, "seen", nemesis_observation_json(nemesis, &observation));
-  nemesis_emit_fault(nemesis, "installed", value, now_ns);
+  /* Setting a clock waits until the node has read it, and that reading may already do the damage. */
+  nemesis_emit_fault(nemesis, "installed", value, plan.fault->touches & TOUCHES_CLOCKS ? began_ns : now_ns);
   schedule_installed(schedule, which, &aim, now_ns);
   return 0;
 }

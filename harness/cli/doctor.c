@@ -301,6 +301,16 @@ static void print_unavailable(const json_t *report, json_t *unavailable) {
   json_decref(printed);
 }
 
+static bool meets(const json_t *report, const char *requirement) {
+  const json_t *item;
+  size_t i;
+  json_array_foreach(json_object_get(report, "requirements"), i, item) {
+    if (strcmp(document_string(item, "name", ""), requirement) == 0)
+      return document_boolean(item, "available", false);
+  }
+  return false;
+}
+
 static void print_selections(const json_t *report, const char *member, const char *title, bool details) {
   const json_t *items = json_object_get(report, member), *item;
   size_t i;
@@ -311,7 +321,9 @@ static void print_selections(const json_t *report, const char *member, const cha
     const size_t all = (size_t)document_integer(item, "faults", 0), missing = json_object_size(unavailable);
     printf("  %-17s ", shown(document_string(item, "name", "")));
     if (missing == 0) {
-      printf("ok\n");
+      const bool is_limited = strncmp(document_string(item, "name", ""), "clock", strlen("clock")) == 0 &&
+                              !meets(report, "clock-tracer");
+      printf("ok%s\n", is_limited ? ", except on Go, static and musl programs: see clock-tracer above" : "");
     } else if (missing == all) {
       printf("unavailable: ");
       print_reason(report, document_string(item, "reason", ""));

@@ -400,7 +400,10 @@ char *owner_loss(const char *directory, const json_t *event, const struct system
                         "%s",
                         !worker && system->traits.has_workers ? "master " : "", name, reason, path,
                         tail[0] ? tail : "  (nothing)\n");
-    if (!system->traits.is_self_contained && strcmp(reason, "exit status 0") == 0)
+    if (strstr(tail, "Error relocating") && strstr(tail, "libassay-clock.so"))
+      bytes_append_format(&text, "  (a musl program cannot load the clock shim: write 'clock tracer' in the "
+                                 "description, and check clock-tracer in `assay doctor`)\n");
+    else if (!system->traits.is_self_contained && strcmp(reason, "exit status 0") == 0)
       bytes_append_format(&text, "  (the 'start' command must stay in the foreground)\n");
     free(tail);
   } else {

@@ -121,16 +121,30 @@ static bool may_hold(pid_t pid, ino_t socket) {
   return holds;
 }
 
-pid_t port_holder(const struct cluster_node *node, ino_t listener) {
-  assert(listener != 0);
+/* Returns a process that the node's signals reach, that passes `test` if there is one, and that may hold one
+ * of the sockets, or 0. */
+static pid_t find_holder(const struct cluster_node *node, const struct listeners *sockets,
+                         bool (*test)(pid_t pid)) {
   DIR *processes = node->pid >= 0 ? opendir("/proc") : NULL;
   if (!processes)
     return 0;
   pid_t holder = 0;
   for (const struct dirent *entry; holder == 0 && (entry = readdir(processes));) {
     const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-    holder = pid > 0 && is_reached(&node->process, pid) && may_hold(pid, listener) ? pid : 0;
+    const bool is_candidate = pid > 0 && is_reached(&node->process, pid) && (!test || test(pid));
+    for (size_t i = 0; is_candidate && holder == 0 && i < sockets->count; i++)
+      holder = may_hold(pid, sockets->items[i].inode) ? pid : 0;
   }
   closedir(processes);
   return holder;
+}
+
+pid_t port_holder(const struct cluster_node *node, ino_t listener) {
+  assert(listener != 0);
+  return find_holder(node, &(struct listeners){.items = {{.inode = listener}}, .count = 1}, NULL);
+}
+
+pid_t port_find_server(const struct cluster_node *node, int port, bool (*test)(pid_t pid)) {
+  const struct listeners sockets = listeners_of(node, port);
+  return find_holder(node, &sockets, test);
 }

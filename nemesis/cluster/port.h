@@ -14,4 +14,7 @@ int port_of_clients(const struct cluster_node *node);
  */
 pid_t port_holder(const struct cluster_node *node, ino_t listener);
 
+/* Returns such a process that passes `test` and listens on `port`, or on any TCP port if that is 0. */
+pid_t port_find_server(const struct cluster_node *node, int port, bool (*test)(pid_t pid));
+
 #endif

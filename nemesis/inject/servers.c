@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "nemesis/clock/page.h"
+#include "nemesis/clock/program.h"
 #include "nemesis/cluster/port.h"
 #include "nemesis/provider/local.h"
 #include "nemesis/provider/local_disks.h"
@@ -96,6 +97,34 @@ static bool has_read_clock(struct server *server, const struct cluster_node *nod
   if (server->port != 0 || find_listener(server, node) != 0)
     return readers & READER_HAS_PORT;
   return readers & (node->index < cluster_serving_nodes(node->cluster) ? READER_LISTENS : READER_HAS_SOCKET);
+}
+
+static bool proc_file_lacks(pid_t pid, const char *name, const char *text) {
+  char path[64];
+  struct bytes content = {0};
+  snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+  const bool lacks = file_read(path, &content, NULL) == 0 && content.size > 0 &&
+                     !memmem(content.data, content.size, text, strlen(text));
+  bytes_free(&content);
+  return lacks;
+}
+
+static bool has_true_clock(pid_t pid) {
+  if (proc_file_lacks(pid, "status", "\nTracerPid:\t0\n"))
+    return false;
+  const struct program program = program_inspect(pid);
+  return (program.is_native && !program.uses_glibc) || proc_file_lacks(pid, "maps", "/libassay-clock.so");
+}
+
+/* A supervisor or a proxy may read the wrong clock while the server behind it does not. A listener on another
+ * port may be a mere helper, so it counts only if a choice of the key `clock` would settle that. */
+static bool bypasses_clock(const struct server *server, const struct cluster_node *node) {
+  const bool counts_any =
+      node->cluster->system->clock == SYSTEM_CLOCK_DEFAULT && !cluster_lacks_clock_tracer(node->cluster);
+  const pid_t pid = port_find_server(node, counts_any ? 0 : server->port ?: node->client_port, has_true_clock);
+  if (pid != 0) /* A program that has inherited the socket may be about to load the shim. */
+    usleep(20000);
+  return pid != 0 && has_true_clock(pid);
 }
 
 /* ---- Builds ---- */
@@ -216,8 +245,10 @@ static void measure_server(struct server *server, const struct cluster_node *nod
     count(present, "programs_unchanged", is_same);
     count(present, "builds_unchanged", is_same && ignores_old(node->cluster));
   }
-  if (touches & TOUCHES_CLOCKS)
+  if (touches & TOUCHES_CLOCKS) {
     count(present, "clocks_read", has_read_clock(server, node));
+    count(present, "clocks_bypassed", bypasses_clock(server, node));
+  }
   if (present->plan.fault->kind == FAULT_WIPE) {
     count(present, "disks_wiped", server->had_data);
   } else if (touches & (TOUCHES_DISKS | TOUCHES_STORED)) {

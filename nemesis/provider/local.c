@@ -217,7 +217,7 @@ static const char *why_unread(const struct cluster *cluster) {
     return cluster_lacks_clock_tracer(cluster);
   if (cluster->system->clock == SYSTEM_CLOCK_TRACER)
     return "its server must be a 64-bit program that reads the time";
-  return "its server must be a 64-bit program that reads the time; if it is, add 'clock tracer' to the description";
+  return "add 'clock tracer' to the description, if the server is a 64-bit program that reads the time";
 }
 
 /* Waits until the node uses the clock page, unless it is paused or down. Without this check, a clock fault

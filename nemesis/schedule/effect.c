@@ -96,6 +96,8 @@ static const struct {
      "the old build served no request; see the node's log, or use a longer --fault-duration"},
     {"clocks_read", SOME,
      "the server did not read the wrong clock; if it reads the time, add 'clock tracer' to the description"},
+    {"clocks_bypassed", NONE,
+     "a process that listens kept the true time; add 'clock tracer' to the description"},
     {"disks_written", SOME,
      "the node wrote nothing to $DATA during the load; make it keep its state there, the only place that disk faults reach"},
     {"disks_wiped", SOME,

@@ -10,7 +10,7 @@ go_config=$scratch/config
 with_go_settings go build -o probes/go "$sources/probe.go" && musl-gcc "$sources/probe.c" -o probes/musl &&
   cc -static "$sources/probe.c" -o probes/static && cc "$sources/probe.c" -o probes/dynamic || { fail "cannot build the probes"; finish; }
 
-cp "$sources/client.py" probes
+cp "$sources/client.py" "$sources/supervisor.py" probes
 describe() { printf '%s\n' 'client /usr/bin/python3 -S client.py' "$@" >probes/system; }
 run() { "$assay" run --system ./probes --store "$store" --name probes --final 200ms --clients 6 --rate 300 --floor 1 "$@"; }
 fault() { jq -cn --arg fault "$1" "{\$fault, targets: \"all\", at_ms: $2, for_ms: $3, numbers: {${4-}}}"; }
@@ -46,6 +46,20 @@ describe 'start exec ./go' 'clock shim'
 expect 2 "ignores the injected clock: under 'clock shim'" "${jump[@]}"
 describe 'start exec strace -f -o /dev/null ./dynamic'
 expect 0 '1 clock fault' "${jump[@]}"
+
+describe 'start exec ./musl' 'clock shim'
+expect 1 'a musl program cannot load the clock shim' "${jump[@]}" --crashes fail
+
+# A supervisor holds the port and reads the time. Its server must see the fault too, or the fault must not count.
+fault clock-jump-forward 4500 500 'offset_ms: 7200000' | schedule late.json
+late=(run --schedule late.json --time 5500ms --nodes 1)
+describe 'start exec /usr/bin/python3 supervisor.py 0.3 ./static'
+expect 0 '1 clock fault' "${late[@]}"
+expect 0 '' awk -v now="$(date +%s)" '$6 > now + 7000 { seen = 1 } END { exit !seen }' "$latest/nodes/n1/log"
+for server in ./go 'env -u LD_PRELOAD ./dynamic'; do
+  describe "start exec /usr/bin/python3 supervisor.py 4 $server"
+  expect 2 'kept the true time' "${late[@]}"
+done
 
 # The node is traced only with clock faults, and then under 'clock tracer' even if the shim would do.
 describe 'start (sleep 1; grep ^Seccomp_filters: /proc/$$/status) & exec ./dynamic' 'clock tracer'

@@ -159,6 +159,7 @@ report=$("$scratch/bare/bin/assay" doctor --json partition kill) || fail "doctor
 check "$report" '[.requirements[] | select(.name == ("reference-master", "clock-shim")) | .available] == [false, false]'
 expect 2 'cannot load the clock shim .*libassay-clock.so' "$scratch/bare/bin/assay" doctor clock
 expect 0 'clock-tracer +unavailable.*(ptrace is forbidden|x86-64)' python3 "$scratch/deny.py" ptrace "$assay" doctor clock
+expect 0 'clock +ok, except on Go' python3 "$scratch/deny.py" ptrace "$assay" doctor clock
 
 [ -z "$(ls -A "$TMPDIR")" ] || fail "left in TMPDIR: $(ls -A "$TMPDIR")"
 expect_nothing_left "at the end"

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "nemesis/clock/clock.h"
+#include "nemesis/clock/program.h"
 #include "nemesis/clock/tracer/tracer.h"
 #include "nemesis/clock/tracer/vdso.h"
 #include "systems/description.h"

@@ -1,8 +1,8 @@
 /* main.c: assay-clock-tracer, which skews the clocks of programs that the shim cannot reach: Go, static and
  * musl programs, and those that have lost LD_PRELOAD.
  *
- *   assay-clock-tracer PAGE [SHIM]   serves one node, whose processes join through the socket on standard
- * input assay-clock-tracer               prints why this machine cannot run the tracer, if so
+ *   assay-clock-tracer PAGE [SHIM]   serves one node, which joins through the socket on standard input
+ *   assay-clock-tracer               prints why this machine cannot run the tracer, if so
  *
  * The tracer follows a node's processes with ptrace(2). At each exec it leaves the program to the shim, or
  * replaces its vDSO and installs a seccomp filter (exec.c). The filter stops the program at timed waits
@@ -30,6 +30,7 @@
    PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK | PTRACE_O_TRACECLONE)
 #define SYSCALL_STOP (SIGTRAP | 0x80)
 #define TICK_US 10000
+#define RELEASE_DELAY_NS (2 * SECOND_NS)
 
 struct tracer tracer;
 struct clock_page *skew_page;
@@ -66,6 +67,22 @@ static void remove_thread(pid_t tid) {
   hash_table_remove(&tracer.threads, sizeof(struct thread), (uint64_t)tid);
 }
 
+static bool has_filtered_child(pid_t process) {
+  const struct thread *thread;
+  for (size_t place = 0; (thread = thread_next(&place));)
+    if (thread->is_filtered && thread->tid == thread->process &&
+        tracee_status(thread->tid, "PPid") == process)
+      return true;
+  return false;
+}
+
+/* A supervisor or a proxy holds the port too, but soon starts the server, and may do so again. */
+static bool is_server(struct thread *leader, int64_t now_ns) {
+  const bool may_be = readers_classify(leader->tid) == READERS_ALL && !has_filtered_child(leader->tid);
+  leader->serving_ns = may_be ? leader->serving_ns ?: now_ns : 0;
+  return may_be && now_ns - leader->serving_ns >= RELEASE_DELAY_NS;
+}
+
 /* Lets go of a server that has the shim, so that it runs at full speed and a debugger can attach. */
 static void release_servers(void) {
   const int64_t now_ns = time_monotonic_ns();
@@ -75,7 +92,7 @@ static void release_servers(void) {
         leader->phase != PHASE_NONE || now_ns < leader->look_ns)
       continue;
     leader->look_ns = now_ns + (now_ns - leader->born_ns) / 4; /* An old process is rarely inspected. */
-    if (readers_classify(leader->tid) != READERS_ALL)
+    if (!is_server(leader, now_ns))
       continue;
     for (size_t other = 0; (thread = thread_next(&other));)
       if (thread->process == leader->tid && !thread->is_filtered) {

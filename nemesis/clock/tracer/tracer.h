@@ -37,7 +37,8 @@ struct thread {
   enum phase phase;
   struct call saved; /* The program's own registers, while the tracer has changed them */
   int64_t born_ns, look_ns,
-      report_ns; /* Its start, and when its sockets may next be inspected for each purpose */
+      report_ns;      /* Its start, and when its sockets may next be inspected for each purpose */
+  int64_t serving_ns; /* Since when it looks like the server, or 0 */
   struct {
     int step;
     long auxv_entry, kernel_vdso, base, fd;
@@ -81,15 +82,6 @@ bool tracee_write_time(const struct thread *thread, long address, enum time_form
                        struct timespec time);
 /* Returns the address of `size` unused bytes on the thread's stack. */
 long call_scratch(const struct call *call, size_t size);
-
-/* ---- program.c ---- */
-
-struct program {
-  bool is_native;   /* It is a readable x86-64 program. */
-  bool uses_glibc;  /* It is linked dynamically with glibc, and is not a Go program. */
-  bool uses_ptrace; /* It traces others, or itself, as LeakSanitizer does. */
-};
-struct program program_inspect(pid_t tid);
 
 /* ---- filter.c ---- */
 

@@ -1,9 +1,12 @@
-/* program.c: finds out from a program's ELF file how it reads its clocks. */
+/* program.c: see program.h. */
+#include "nemesis/clock/program.h"
+
 #include <elf.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
-#include "nemesis/clock/tracer/tracer.h"
+#include "base/base.h"
 
 #define PART_SIZE_MAX (64u << 20)
 
