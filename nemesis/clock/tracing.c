@@ -133,7 +133,7 @@ int clock_tracer_expect_drift(const struct clock_tracer *tracer, struct error *e
 }
 
 const char *clock_tracer_refusal(const struct clock_page *page) {
-  switch (page->refusal) {
+  switch (atomic_load(&page->refusal)) {
   case REFUSAL_IO_URING:
     return "it uses io_uring, whose deadlines the clock tracer cannot convert: turn io_uring off in the server";
   case REFUSAL_MEMORY:

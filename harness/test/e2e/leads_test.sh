@@ -14,7 +14,7 @@ expect 0 'A leader .n1. acknowledged .* writes while it was cut off.*--until-fai
 holds '.evidence.isolated_writes > 0 and any(.situations[]; .name == "removal" and (.reached | not))'
 expect 0 '^n1$' jq -r '[.faults[].targets[]] | unique | join(",")' "$store/latest/schedule.json"
 expect 64 'does not list the model' run --workload set
-expect 64 'no fault that can follow' run --follow-up clock
+expect 64 'no fault that can follow' run --follow-up clock-strobe
 
 # No planned partition lasts that long, so only one that is held shows the loss.
 TAKEOVER=4.5 expect 1 'Not linearizable' run --nemesis partition-primary --time 9s

@@ -1,5 +1,6 @@
 /* readers.c: answers the system calls that read a clock, and records in the page what kind of process has
  * read it. It follows the rules of shim_reader.c, but must look at the process from outside. */
+#include <assert.h>
 #include <dirent.h>
 #include <netinet/tcp.h>
 #include <unistd.h>
@@ -45,6 +46,7 @@ unsigned readers_classify(pid_t tid) {
   static const char *const tables[] = {"tcp", "tcp6", "udp", "udp6", "unix"};
   struct hash_table sockets = {0};
   find_sockets(tid, &sockets);
+  assert(sockets.count == 0 || sockets.slots);
   unsigned found = sockets.count > 0 ? READER_HAS_SOCKET : 0;
   for (size_t i = 0; i < ARRAY_SIZE(tables) && found != 0 && found != READERS_ALL; i++) {
     char line[512];
