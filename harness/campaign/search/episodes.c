@@ -16,7 +16,7 @@ const struct episode episodes[] = {
      .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2},
     {"named", "none", "none", 400, 1200, .follow_ups = FOLLOW_UPS_USUAL, .is_of_named = true},
     {"lease", "partition-primary", "partition-one", 700, 1000, VARIATION_SHORT_TIMEOUT, "failover:partition",
-     .premise = LEASE_CLOCKS, .follow_ups = LEASE_CLOCKS, .length = 3},
+     .premise = LEASE_CLOCKS, .follow_ups = LEASE_CLOCKS, .length = 3, .needs_primary = true},
     {UPGRADE, "kill-primary,kill-one,partition-primary", UPGRADE, 500, 1000, .partner = UPGRADE, .length = 2},
     {"outage", "kill-all", "kill-majority", 700, 300},
     {"admin", "kill-primary,kill-one,partition-primary", ACTION, 500, 1500, .partner = ACTION, .length = 2},

@@ -21,9 +21,10 @@ struct episode {
   const char *premise;    /* One of these faults must be allowed, such as kill-all if strikes can overlap. */
   const char *follow_ups; /* Other episodes have FOLLOW_UPS_USUAL in some runs. */
   enum { ANY_RATE, FULL_RATE, LOW_RATE } rate; /* At a low rate, no snapshot erases a wrong log. */
-  int64_t length;   /* Multiplies the load, if it needs many faults that each take seconds */
-  bool deposes;     /* Its crash points isolate the primary. */
-  bool is_of_named; /* Its faults are those of pool_pending_named(). */
+  int64_t length;     /* Multiplies the load, if it needs many faults that each take seconds */
+  bool deposes;       /* Its crash points isolate the primary. */
+  bool needs_primary; /* Its faults show nothing on another node. */
+  bool is_of_named;   /* Its faults are those of pool_pending_named(). */
 };
 
 /* Has STRATEGY_EPISODES entries. */

@@ -239,6 +239,13 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
 
 /* ---- The choice of a run ---- */
 
+/* Without the query `primary`, one random target in three is the primary, so the first turn has three runs.
+ */
+static bool may_have_missed_primary(const struct strategy *strategy, size_t episode) {
+  return episodes[episode].needs_primary && !strategy->settings->cluster.system->reports_primary &&
+         strategy->episodes[episode].spent_ns < 3 * episodes[episode].length * strategy->time_ns;
+}
+
 /* The episodes share the time equally. One that awaits a probe, or that still covers new places, gets
  * more, and one that would repeat a finding gets less. Returns STRATEGY_EPISODES if none is possible. */
 static size_t choose_episode(const struct strategy *strategy) {
@@ -252,7 +259,7 @@ static size_t choose_episode(const struct strategy *strategy) {
       continue;
     if (state->has_advanced || goal_needs_probe(&state->goal))
       spent_ns /= 4;
-    if (episodes[i].is_of_named)
+    if (episodes[i].is_of_named || may_have_missed_primary(strategy, i))
       spent_ns = 0;
     if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
                                                             pool_kinds(&strategy->pool, &found.strikes)))

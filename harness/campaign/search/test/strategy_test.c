@@ -194,19 +194,25 @@ Test(strategy, a_named_fault_comes_second_and_does_not_take_over) {
 }
 
 Test(strategy, leases_are_attacked_early_and_only_with_clock_faults) {
-  for (int has_clocks = 0; has_clocks < 2; has_clocks++) {
-    settings.nemesis = has_clocks ? "survivable,clock" : "survivable";
+  const struct {
+    const char *nemesis;
+    bool reports_primary;
+    int attacks;
+  } cases[] = {{"survivable", true, 0}, {"survivable,clock", true, 1}, {"survivable,clock", false, 3}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    description.reports_primary = cases[i].reports_primary;
+    settings.nemesis = cases[i].nemesis;
     settings.nemesis_given = true;
     strategy_free(&strategy);
     strategy_init(&strategy, &settings);
     int attacks = 0;
-    for (int64_t seed = 0; seed < 6; seed++) {
+    for (int64_t seed = 0; seed < 10; seed++) {
       struct planned_run run;
       cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
       attacks += strcmp(run.name, "lease") == 0 && strstr(run.settings.follow_ups, "clock-drift-slow");
       finish(&run, true);
     }
-    cr_expect_eq(attacks, has_clocks);
+    cr_expect_eq(attacks, cases[i].attacks, "case %zu has %d", i, attacks);
   }
 }
 
