@@ -60,7 +60,7 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *now) {
   if (!skew_is_active())
     return REAL(clock_gettime)(clock, now);
   shim_note_reader(skew_page);
-  *now = skew_timespec(skew_own_ns(clock));
+  *now = skew_timespec(clock_page_time_ns(skew_page, clock, skew_true_ns));
   return 0;
 }
 
