@@ -100,13 +100,13 @@ struct cluster_settings {
       FLAG("heal", FLAG_STRING, heal, "COMMAND",                                                             \
            "shell command that ends that fault; it also runs after an interruption", 0, 0)
 
-#define SEQUEL_FLAGS(follow_ups, until_failover_ns)                                                                               \
-  FLAG(                                                                                                                           \
-      "follow-up", FLAG_STRING, follow_ups, "FAULTS",                                                                             \
-      "hit a node again with one of these faults soon after a random fault or an election, or skew clocks as a partition begins", \
-      0, 0),                                                                                                                      \
-      FLAG("until-failover", FLAG_DURATION, until_failover_ns, "TIME",                                                            \
-           "hold each random fault on the primary until another node takes over, for at most this long",                          \
+#define SEQUEL_FLAGS(follow_ups, until_failover_ns)                                                          \
+  FLAG("follow-up", FLAG_STRING, follow_ups, "FAULTS",                                                       \
+       "hit a node again with one of these faults soon after a random fault or an election, "                \
+       "or skew clocks as a partition begins",                                                               \
+       0, 0),                                                                                                \
+      FLAG("until-failover", FLAG_DURATION, until_failover_ns, "TIME",                                       \
+           "hold each random fault on the primary until another node takes over, for at most this long",     \
            1e6, 86400e9)
 
 #define PLACE_FLAGS(places, synced_start)                                                                    \
