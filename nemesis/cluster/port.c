@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/process/status.h"
 #include "nemesis/link/network.h"
 
 #define LISTENERS_MAX 256
@@ -82,25 +83,11 @@ int port_of_clients(const struct cluster_node *node) {
   return busiest.port;
 }
 
-/* Returns 0 if the process has exited. */
-static pid_t parent_of(pid_t pid) {
-  char line[256];
-  int parent = 0;
-  snprintf(line, sizeof line, "/proc/%d/status", (int)pid);
-  FILE *file = fopen(line, "re");
-  if (!file)
-    return 0;
-  while (fgets(line, sizeof line, file) && sscanf(line, "PPid: %d", &parent) != 1)
-    continue;
-  fclose(file);
-  return parent;
-}
-
 static bool is_reached(const struct process *process, pid_t pid) {
   if (process->reach == REACH_GROUP)
     return getpgid(pid) == process->pid;
   while (process->reach == REACH_NAMESPACE && pid > 0 && pid != process->pid)
-    pid = parent_of(pid);
+    pid = (pid_t)process_status_number(pid, "PPid");
   return pid == process->pid;
 }
 

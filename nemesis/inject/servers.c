@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/process/status.h"
 #include "nemesis/clock/page.h"
 #include "nemesis/clock/program.h"
 #include "nemesis/cluster/port.h"
@@ -99,21 +100,22 @@ static bool has_read_clock(struct server *server, const struct cluster_node *nod
   return readers & (node->index < cluster_serving_nodes(node->cluster) ? READER_LISTENS : READER_HAS_SOCKET);
 }
 
-static bool proc_file_lacks(pid_t pid, const char *name, const char *text) {
+static bool lacks_shim(pid_t pid) {
+  static const char shim[] = "/libassay-clock.so";
   char path[64];
   struct bytes content = {0};
-  snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+  snprintf(path, sizeof path, "/proc/%d/maps", (int)pid);
   const bool lacks = file_read(path, &content, NULL) == 0 && content.size > 0 &&
-                     !memmem(content.data, content.size, text, strlen(text));
+                     !memmem(content.data, content.size, shim, strlen(shim));
   bytes_free(&content);
   return lacks;
 }
 
 static bool has_true_clock(pid_t pid) {
-  if (proc_file_lacks(pid, "status", "\nTracerPid:\t0\n"))
+  if (process_status_number(pid, "TracerPid") > 0)
     return false;
   const struct program program = program_inspect(pid);
-  return (program.is_native && !program.uses_glibc) || proc_file_lacks(pid, "maps", "/libassay-clock.so");
+  return (program.is_native && !program.uses_glibc) || lacks_shim(pid);
 }
 
 /* A supervisor or a proxy may read the wrong clock while the server behind it does not. A listener on another

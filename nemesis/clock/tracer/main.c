@@ -53,11 +53,12 @@ void skew_note_drift(void) {}
 
 static struct thread *add_thread(pid_t tid) {
   struct thread *thread = hash_table_add(&tracer.threads, sizeof *thread, (uint64_t)tid);
-  *thread = (struct thread){.key = (uint64_t)tid,
-                            .tid = tid,
-                            .process = (pid_t)tracee_status(tid, "Tgid"),
-                            .is_filtered = tracee_status(tid, "Seccomp_filters") > tracer.first_filters,
-                            .born_ns = time_monotonic_ns()};
+  *thread =
+      (struct thread){.key = (uint64_t)tid,
+                      .tid = tid,
+                      .process = (pid_t)process_status_number(tid, "Tgid"),
+                      .is_filtered = process_status_number(tid, "Seccomp_filters") > tracer.first_filters,
+                      .born_ns = time_monotonic_ns()};
   const struct thread *leader = thread_find(thread->process);
   thread->is_leaving = !thread->is_filtered && (!leader || leader->is_leaving);
   return thread;
@@ -71,7 +72,7 @@ static bool has_filtered_child(pid_t process) {
   const struct thread *thread;
   for (size_t place = 0; (thread = thread_next(&place));)
     if (thread->is_filtered && thread->tid == thread->process &&
-        tracee_status(thread->tid, "PPid") == process)
+        process_status_number(thread->tid, "PPid") == process)
       return true;
   return false;
 }
@@ -194,7 +195,7 @@ static void at_stop(pid_t tid, int wait_status) {
 
 /* Returns 0 or an errno value. */
 static int admit(pid_t pid) {
-  tracer.first_filters = tracee_status(pid, "Seccomp_filters");
+  tracer.first_filters = process_status_number(pid, "Seccomp_filters");
   if (trace(PTRACE_SEIZE, pid, 0, OPTIONS) != 0)
     return errno;
   add_thread(pid);
@@ -271,7 +272,7 @@ static const char *probe(void) {
   const struct sock_fprog program = {filter_build(rules), rules};
   if (!exec_find_kernel_vdso())
     return "the kernel provides no vDSO: boot without vdso=0";
-  if (tracee_status(getpid(), "Seccomp_filters") < 0)
+  if (process_status_number(getpid(), "Seccomp_filters") < 0)
     return "it needs Linux 5.9 or later, with seccomp filters";
   const pid_t child = fork();
   if (child == 0)

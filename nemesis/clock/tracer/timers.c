@@ -81,7 +81,7 @@ static struct timer_state state_of(const struct thread *thread, enum timer_kind 
   else
     snprintf(line, sizeof line, "/proc/%d/timers", (int)thread->process);
   FILE *file = fopen(line, "re");
-  if (!file && kind == TIMER_POSIX && errno == ENOENT && tracee_status(thread->process, "Tgid") > 0)
+  if (!file && kind == TIMER_POSIX && errno == ENOENT && process_status_number(thread->process, "Tgid") > 0)
     skew_page->refusal = REFUSAL_TIMER;
   for (int listed = id, clock; file && fgets(line, sizeof line, file);) {
     if (strncmp(line, "ID:", strlen("ID:")) == 0)

@@ -21,20 +21,6 @@ struct thread *thread_next(size_t *place) {
   return thread;
 }
 
-long tracee_status(pid_t tid, const char *name) {
-  char line[256];
-  long value = -1;
-  snprintf(line, sizeof line, "/proc/%d/status", (int)tid);
-  FILE *file = fopen(line, "re");
-  if (!file)
-    return -1;
-  while (value < 0 && fgets(line, sizeof line, file))
-    if (strncmp(line, name, strlen(name)) == 0 && line[strlen(name)] == ':')
-      value = strtol(line + strlen(name) + 1, NULL, 10);
-  fclose(file);
-  return value;
-}
-
 bool call_get(const struct thread *thread, struct call *call) {
   struct user_regs_struct raw = {0};
   const bool found = trace(PTRACE_GETREGS, thread->tid, 0, (long)&raw) == 0;

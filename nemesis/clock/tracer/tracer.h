@@ -9,6 +9,7 @@
 #include <sys/user.h>
 
 #include "base/base.h"
+#include "base/process/status.h"
 #include "nemesis/clock/skew.h"
 #include "nemesis/clock/timed_call.h"
 
@@ -68,8 +69,6 @@ long trace(int request, pid_t tid, long address, long data);
 struct thread *thread_find(pid_t tid);
 /* Iterates over the threads. `*place` must start at 0. Returns NULL at the end. */
 struct thread *thread_next(size_t *place);
-/* Returns a number from /proc/TID/status, or -1. */
-long tracee_status(pid_t tid, const char *name);
 bool call_get(const struct thread *thread, struct call *call);
 void call_set(const struct thread *thread, const struct call *call);
 /* These copy whole words. If the program hides its memory from the tracer, they refuse clock faults. */
