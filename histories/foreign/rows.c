@@ -1,11 +1,11 @@
 #include "histories/foreign/rows.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "histories/foreign/edn.h"
+#include "histories/foreign/literal.h"
 #include "histories/lines/encode.h"
 #include "histories/lines/put.h"
 
@@ -42,7 +42,8 @@ static bool opens(struct text cell) {
   return strchr("[{(\"", *cell.data) && *cell.data != '\0';
 }
 
-/* Appends a cell as an EDN value. If it does not parse, appends it as a string and returns the error. */
+/* Appends a cell of JSON, Python or EDN. If it does not parse, appends it as a string and returns the error.
+ */
 static const char *append_cell(struct text cell, struct foreign *foreign) {
   struct bytes *lines = &foreign->lines;
   const size_t before = lines->size;
@@ -55,6 +56,8 @@ static const char *append_cell(struct text cell, struct foreign *foreign) {
   }
   if (has_word(" true false ", cell)) /* Python and spreadsheets use capitals. */
     cell = text_of(has_word(" true ", cell) ? "true" : "false");
+  if (literal_append(cell, lines))
+    return NULL;
   struct edn edn = edn_make(cell);
   /* A semicolon would begin an EDN comment. */
   const bool value = opens(cell) || !memchr(cell.data, ';', cell.size);
@@ -71,22 +74,6 @@ static bool is_word(struct text cell, const char *word) {
   return text_equal(cell, text_of(word));
 }
 
-/* Appends a list with Python's quotes, such as ['a', 'b']. Returns false for any other cell. */
-static bool append_python_list(struct text cell, struct foreign *foreign) {
-  if (cell.size < 4 || *cell.data != '[' || memchr(cell.data, '"', cell.size) ||
-      (!memmem(cell.data, cell.size, "['", 2) && !memmem(cell.data, cell.size, ", '", 3)))
-    return false;
-  const size_t before = foreign->lines.size;
-  char *requoted = xmalloc(cell.size);
-  for (size_t i = 0; i < cell.size; i++)
-    requoted[i] = cell.data[i] == '\'' ? '"' : cell.data[i];
-  const bool is_list = !append_cell(text_make(requoted, cell.size), foreign);
-  free(requoted);
-  if (!is_list)
-    foreign->lines.size = before;
-  return is_list;
-}
-
 /* Appends the value column. Only an argument or a result must parse; for a failed operation, the column may
  * hold the error instead. */
 static const char *append_value(const struct text_row *row, struct foreign *foreign) {
@@ -96,7 +83,7 @@ static const char *append_value(const struct text_row *row, struct foreign *fore
              failed = !nemesis && (is_word(type, "fail") || is_word(type, "info"));
   const size_t before = lines->size;
   PUT(lines, ",\"value\":");
-  const char *problem = append_python_list(value, foreign) ? NULL : append_cell(value, foreign);
+  const char *problem = append_cell(value, foreign);
   if (failed && row->cells[COLUMN_ERROR].size == 0 && (problem || *value.data == ':')) {
     lines->size = before;
     PUT(lines, ",\"error\":");
