@@ -32,7 +32,7 @@ static int confirm(struct time_doubts *doubts, const struct history *reading, co
     return refuse(doubts, refusal);
   const bool agrees = other.verdict == result->verdict;
   if (other.verdict == VERDICT_UNKNOWN)
-    warnings_add(&other.warnings, "a second reading of the times stayed undecided: %s", refusal);
+    warnings_add(&other.warnings, WARNING_DOUBTFUL_ORDER, "a second reading stayed undecided: %s", refusal);
   if (other.verdict == VERDICT_UNKNOWN || (agrees && takes_evidence)) {
     other.consistency = result->consistency;
     other.seconds += result->seconds;
@@ -97,6 +97,22 @@ static int confirm_ties(struct time_doubts *doubts) {
   return confirm_without_real_time(doubts, refusal.message);
 }
 
+/* Without invocations, the default level of transactions has sessions only if the file has processes. */
+static int confirm_sessions(struct time_doubts *doubts) {
+  const struct history *history = doubts->history;
+  int status = 0;
+  for (const struct member_candidate *candidate = history->candidates; candidate && status == 0;
+       candidate = candidate->next) {
+    if (candidate->kind != CANDIDATE_PROCESS || doubts->result->verdict != VERDICT_VALID ||
+        history->conventions.consistency.level != CONSISTENCY_UNSPECIFIED)
+      continue;
+    struct history *reading = history_with_candidate(history, candidate);
+    status = confirm(doubts, reading, candidate->refusal, false);
+    history_free(reading);
+  }
+  return status;
+}
+
 static void add_warnings(const struct history *history, struct check_result *result) {
   const struct history_clock *clock = &history->clock;
   const bool is_stale = result->consistency.level == CONSISTENCY_STALE;
@@ -104,13 +120,14 @@ static void add_warnings(const struct history *history, struct check_result *res
   if (clock_is_doubtful(clock) || (!is_stale && result->weaker.stale_ns == 0))
     return;
   if (clock->source == UNIT_ASSUMED || (clock->source == UNIT_OF_DATES && clock->unit != UNIT_NS))
-    warnings_add(&result->warnings, "%s", clock_remark(clock).text);
+    warnings_add(&result->warnings, WARNING_ASSUMED_UNIT, "%s", clock_remark(clock).text);
   if (is_stale && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= bound_ns)
-    warnings_add(&result->warnings, "the history spans only %s, so no read can violate %s by its age",
+    warnings_add(&result->warnings, WARNING_UNTESTED_LEVEL,
+                 "the history spans only %s, so no read can violate %s by its age",
                  consistency_bound(span_ns).text, consistency_name(result->consistency).text);
   else if (is_stale && clock->source != UNIT_OF_FORMAT && clock->tick_ns > bound_ns)
     warnings_add(
-        &result->warnings,
+        &result->warnings, WARNING_COARSE_TIMES,
         "all times are multiples of %s, so a read can seem staler or fresher by that much; record finer times",
         consistency_bound(clock->tick_ns).text);
 }
@@ -121,7 +138,7 @@ int time_doubts_resolve(const struct history *history, history_checker *check,
   const int64_t left_ns = options->time_budget_ns - (int64_t)(result->seconds * (double)NS_PER_S);
   struct time_doubts doubts = {history, check, *options, time_monotonic_ns() + left_ns, result, error};
   doubts.options.weaker_budget_ns = 0;
-  const int status = confirm_unit(&doubts) ?: confirm_order(&doubts) ?: confirm_ties(&doubts);
+  const int status = confirm_unit(&doubts) ?: confirm_order(&doubts) ?: confirm_ties(&doubts) ?: confirm_sessions(&doubts);
   if (status == 0)
     add_warnings(history, result);
   return status;

@@ -8,7 +8,7 @@ add_library(assay-histories STATIC
   foreign/etcd/absences.c foreign/etcd/by_key.c foreign/etcd/calls.c foreign/etcd/etcd.c foreign/etcd/record.c foreign/etcd/whole.c
   time/clock.c time/event_times.c time/order.c time/sort.c time/spelling.c time/unit.c
   records/detection.c records/interval.c records/records.c records/fastlin.c
-  dialect/dialect.c dialect/fields.c dialect/census.c dialect/warnings.c
+  dialect/dialect.c dialect/candidates.c dialect/errors.c dialect/fields.c dialect/census.c dialect/warnings.c
   meaning/form.c meaning/meaning.c meaning/model.c meaning/receipts.c meaning/results.c)
 target_link_libraries(assay-histories PUBLIC assay-operations PkgConfig::zlib PkgConfig::libzstd)
 

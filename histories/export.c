@@ -49,37 +49,38 @@ static void add_losses(const struct history *history, struct warnings *losses) {
   const struct history_clock *clock = &history->clock;
   if (history->format == FORMAT_ETCD && !history->model.data)
     warnings_add(
-        losses,
+        losses, WARNING_LOSSY_EXPORT,
         "the result loses the revisions and transactions, so it can hide a violation; to keep them, export with --model etcd");
   if (history->unordered_line != 0)
     warnings_add(
-        losses,
+        losses, WARNING_LOSSY_EXPORT,
         "the set in line %u becomes a sorted list; a model for which its order matters can then report a false violation",
         history->unordered_line);
   if (history->sessionless_line != 0)
     warnings_add(
-        losses,
+        losses, WARNING_LOSSY_EXPORT,
         "line %u has no process of its own, so one is made up; do not check the result at a level that needs sessions",
         history->sessionless_line);
   if (clock->tied_line != 0)
     warnings_add(
-        losses,
+        losses, WARNING_LOSSY_EXPORT,
         "the operations at the time of line %u get a made-up order; do not check the result at a level that needs real time",
         clock->tied_line);
   if (history->other_times)
     warnings_add(
-        losses,
+        losses, WARNING_LOSSY_EXPORT,
         "the times allow two orders of the operations, and the result has only one; check the original to compare their verdicts");
   if (history->candidates)
     warnings_add(
-        losses,
-        "unused members are dropped and missing values become null; check the original to see whether its verdict depends on them");
+        losses, WARNING_LOSSY_EXPORT,
+        "unused members are dropped, errors lose any other meaning, and missing values become null; check the original to see whether its verdict depends on them");
   if (history_is_timed(history) && clock->defect)
-    warnings_add(losses,
+    warnings_add(losses, WARNING_LOSSY_EXPORT,
                  "line %u has no usable time, so one is made up; do not check the result for staleness",
                  (unsigned)clock->defect_line);
   else if (history_is_timed(history) && clock_is_doubtful(clock))
-    warnings_add(losses, "%s before you check the result for staleness", clock_remark(clock).text);
+    warnings_add(losses, WARNING_LOSSY_EXPORT, "%s before you check the result for staleness",
+                 clock_remark(clock).text);
 }
 
 void export_prepare(struct history *history, const struct history_flags *given, enum history_format format,
@@ -90,7 +91,7 @@ void export_prepare(struct history *history, const struct history_flags *given, 
   struct error refusal;
   add_losses(history, losses);
   if (has_transactions && history_isolation(history, &level, &refusal) != 0)
-    warnings_add(losses, "the original has no verdict: %s", refusal.message);
+    warnings_add(losses, WARNING_LOSSY_EXPORT, "the original has no verdict: %s", refusal.message);
   else if (has_transactions && history->lacks_invocations) /* Made-up processes would raise the default. */
     history->conventions.consistency = level;
   if (format != FORMAT_LINES || (!history->header.data && !history->model.data))

@@ -37,6 +37,8 @@ int answer_code_of(struct text name);
 /* The `complete_event` of an operation that has no completion in the history. */
 #define NO_EVENT UINT32_MAX
 
+#define NO_NODE (-1)
+
 /* What the system reported with a result. 0 means that it reported nothing. */
 struct hints {
   uint64_t commit, term;
@@ -49,8 +51,10 @@ struct operation {
   const struct arguments *arguments;
   const struct answer *answer; /* Never NULL; for OUTCOME_INFO only its code is meaningful */
   enum outcome outcome : 2;    /* Also OUTCOME_INFO if no completion was recorded */
-  bool is_final;               /* The recorder marked it as a read after the load */
-  int32_t node;                /* Number of the node that responded, or -1 if it was not recorded */
+  bool was_failure : 1; /* It is ok with null, but was recorded as a fail with an error such as "not found" */
+  bool may_be_result : 1; /* Its error is a result in another reading, so the time of its end matters. */
+  bool is_final;          /* The recorder marked it as a read after the load */
+  int32_t node;           /* The node that responded: its number, NO_NODE, or below that for another name */
   int64_t process;
   union {
     uint64_t op_id; /* Not for a call: the id that the client gave the operation (member "op"); 0 if none */
@@ -135,7 +139,10 @@ enum history_format {
 
 enum candidate_kind {
   CANDIDATE_KEY,
-  CANDIDATE_RESULT,    /* The result of a write */
+  CANDIDATE_RESULT, /* The result of a write */
+  CANDIDATE_ERROR,  /* An error that may be a result (dialect/errors.h) */
+  CANDIDATE_NODE,
+  CANDIDATE_PROCESS,
   CANDIDATE_UNRECORDED /* The missing "value" of a read, which was read as null but may be unknown */
 };
 
@@ -196,6 +203,13 @@ size_t history_invoke(struct history *history, int64_t process, uint64_t op_id,
 void history_complete(struct history *history, size_t position, enum outcome outcome,
                       const struct answer *answer, int64_t time_ns);
 
+/* Adds another reading. `values` must live as long as the history, and `refusal` is copied. */
+void history_add_candidate(struct history *history, enum candidate_kind kind, struct text *values,
+                           bool is_likely, const char *refusal);
+/* Returns a copy of the history in the reading of a candidate. */
+struct history *history_with_candidate(const struct history *history,
+                                       const struct member_candidate *candidate);
+
 /* Sets the hints of one of the history's operations. */
 void history_set_hints(struct history *history, struct operation *operation, struct hints hints);
 
@@ -206,6 +220,8 @@ enum model_family history_family(const struct history *history);
 struct history history_as_intended(const struct history *history);
 /* Returns the header's member "initial" as JSON, or an absent text. */
 struct text history_initial(const struct history *history);
+/* Returns the first operation that is marked as final, or NULL. */
+const struct operation *history_first_final(const struct history *history);
 /* Returns the time from the first invocation to the last. */
 int64_t history_span_ns(const struct history *history);
 

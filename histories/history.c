@@ -220,6 +220,13 @@ struct text history_initial(const struct history *history) {
   return initial;
 }
 
+const struct operation *history_first_final(const struct history *history) {
+  for (size_t i = 0; i < history->count; i++)
+    if (history->operations[i].is_final)
+      return &history->operations[i];
+  return NULL;
+}
+
 int64_t history_span_ns(const struct history *history) {
   int64_t span_ns = 0;
   if (history->count > 0 && __builtin_sub_overflow(history->operations[history->count - 1].invoke_time_ns,

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "histories/canonical.h"
+#include "histories/dialect/errors.h"
 #include "histories/dialect/fields.h"
 
 void history_flags_declare(struct history_flags *history, struct flag *flags) {
@@ -32,6 +33,8 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
        "what a write returns, such as put=previous: previous, changed, written, success or ignored", 0, 0},
       {"empty", FLAG_STRING, &history->empty, "VALUE",
        "the result that means that there was no value, such as -1", 0, 0},
+      {"error", FLAG_LIST, &history->errors, "WORDS=MEANING",
+       "what an error with these words says, such as not-found=absent: absent, mismatch or ignored", 0, 0},
       {"member", FLAG_LIST, &history->members, "NAME=ROLE",
        "read a member or column as one of Assay's, such as v=value, Input.K=key or tag=ignored", 0, 0},
       {"function", FLAG_LIST, &history->functions, "NAME=F",
@@ -119,6 +122,19 @@ static int take_returns(struct history_flags *history, struct error *error) {
   return status;
 }
 
+static int take_errors(struct history_flags *history, struct error *error) {
+  struct name_map *errors = &history->reading.dialect.errors;
+  int status =
+      take_pairs("error", "not-found=absent", &history->errors, &history->error_meanings, errors, error);
+  for (size_t i = 0; status == 0 && i < errors->count; i++)
+    if (error_meaning_named(errors->all[i].ours) == MEANS_UNSTATED)
+      status = error_set(
+          error, ERR_BAD_INPUT,
+          "--error: \"%s\" is not a meaning; write words of the error first, and then absent, mismatch or " NAME_IGNORED,
+          excerpt_of(errors->all[i].ours).text);
+  return status;
+}
+
 static int take_value(const char *flag, const char *given, struct bytes *json, struct error *error) {
   if (!given || canonical_take_word(given, json))
     return 0;
@@ -133,10 +149,10 @@ static int take_command(struct history_flags *history, struct error *error) {
                : error_set(error, ERR_BAD_INPUT, "--model-timeout needs --model-command");
   if (*history->model_command == '\0')
     return error_set(error, ERR_BAD_INPUT, "--model-command needs a command, such as 'python3 bank.py'");
-  if (history->reading.model || history->empty || history->returns.count > 0)
+  if (history->reading.model || history->empty || history->returns.count + history->errors.count > 0)
     return error_set(
         error, ERR_BAD_INPUT,
-        "--model, --returns and --empty are for the built-in models; omit them with --model-command");
+        "--model, --returns, --error and --empty are for the built-in models; omit them with --model-command");
   history->reading.model = PROGRAM_MODEL_NAME;
   return 0;
 }
@@ -165,8 +181,8 @@ int history_flags_take(struct history_flags *history, struct error *error) {
       take_value("initial", history->given_initial, &history->json, error) != 0 ||
       take_value("empty", history->empty, &history->empty_json, error) != 0 ||
       take_members(history, error) != 0 || take_functions(history, error) != 0 ||
-      take_returns(history, error) != 0 || take_command(history, error) != 0 ||
-      take_units(history, error) != 0)
+      take_returns(history, error) != 0 || take_errors(history, error) != 0 ||
+      take_command(history, error) != 0 || take_units(history, error) != 0)
     return ERR_BAD_INPUT;
   history->reading.dialect.conventions.empty = text_of((const char *)history->empty_json.data);
   history->reading.dialect.folds_case = !history->model_command;
@@ -179,7 +195,8 @@ bool history_flags_any(const struct history_flags *history) {
   return history->model_command || history->format || history->keys || history->given_initial ||
          history->reading.model || history->empty || history->consistency || history->time_unit ||
          history->reading.merges_by_time ||
-         history->members.count + history->functions.count + history->returns.count > 0 ||
+         history->members.count + history->functions.count + history->returns.count + history->errors.count >
+             0 ||
          history->reading.dialect.conventions.missing_is_null;
 }
 
@@ -188,5 +205,6 @@ void history_flags_free(struct history_flags *history) {
   bytes_free(&history->empty_json);
   bytes_free(&history->member_renames);
   bytes_free(&history->function_renames);
+  bytes_free(&history->error_meanings);
   *history = (struct history_flags){0};
 }

@@ -4,7 +4,7 @@
 
 #include "histories/histories.h"
 
-#define HISTORY_FLAGS 14u
+#define HISTORY_FLAGS 15u
 #define PROGRAM_FLAGS 2u /* The last of them, which assay-verify and `assay export` do not have */
 
 /* Must be zero-initialised. */
@@ -13,11 +13,12 @@ struct history_flags {
       *time_unit; /* The flags' raw values, or NULL */
   const char *model_command;
   int64_t model_timeout_ns; /* 0 for the default */
-  struct flag_list members, functions, returns;
+  struct flag_list members, functions, returns, errors;
   /* The parsed values for history_read_as() and check_options; valid after history_flags_take(). */
   struct read_options reading;
   const char *initial;
-  struct bytes json, empty_json, member_renames, function_renames; /* Storage for the parsed values */
+  struct bytes json, empty_json, member_renames, function_renames,
+      error_meanings; /* Storage for the parsed values */
 };
 
 /* Writes the HISTORY_FLAGS flag definitions to `flags`; their values go into `history`. */

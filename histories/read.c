@@ -13,7 +13,7 @@
 #define SIZE_PER_THREAD ((uint64_t)32 << 20)
 
 static void warn_of_torn_end(const char *name, uint64_t line, const char *what, struct history *history) {
-  warnings_add(&history->warnings,
+  warnings_add(&history->warnings, WARNING_TORN_END,
                "%s:%" PRIu64
                ": the last %s is incomplete and was dropped: its writer was stopped in the middle",
                name, line, what);
@@ -154,8 +154,8 @@ static int read_foreign(struct line_source *source, enum history_format format,
     history_free(*history);
     *history = NULL;
   }
-  for (size_t i = 0; result == 0 && i < foreign.warnings.count; i++)
-    warnings_add(&(*history)->warnings, "%s", foreign.warnings.all[i]);
+  if (result == 0)
+    warnings_add_all(&(*history)->warnings, &foreign.warnings, NULL);
   if (result == 0 && foreign.torn_line != 0)
     warn_of_torn_end(source->name, foreign.torn_line, "operation", *history);
   foreign_free(&foreign);

@@ -20,6 +20,7 @@ static const struct {
     [CONSISTENCY_BOUNDS] = {"bounds", "within the counter's bounds"},
     [CONSISTENCY_BALANCES] = {"balances", "consistent in its balances"},
     [CONSISTENCY_TOTALS] = {"totals", "consistent in its totals"},
+    [CONSISTENCY_UNIQUE_IDS] = {"unique-ids", "free of duplicate ids"},
     [CONSISTENCY_LOG] = {"log", "a correct log"},
     [CONSISTENCY_OF_TRANSACTIONS] = {"read-uncommitted", "read uncommitted"},
     {"strong-session-read-uncommitted", "read uncommitted in session order"},
@@ -108,6 +109,8 @@ static const char *missing_models(enum consistency_level level, enum object_kind
     return "log or at-least-once-log";
   if (level == CONSISTENCY_BOUNDS)
     return kind == OBJECT_COUNTER ? NULL : "counter";
+  if (level == CONSISTENCY_UNIQUE_IDS)
+    return kind == OBJECT_IDS ? NULL : "unique-ids";
   return kind == OBJECT_BANK ? NULL : "bank";
 }
 
@@ -133,6 +136,12 @@ int consistency_check_model(struct consistency consistency, const char *model, s
         error, ERR_BAD_INPUT,
         "the level %s is not defined for the model bank; assay check has the levels balances and totals for it",
         consistency_name(consistency).text);
+  if (traits->kind == OBJECT_IDS)
+    return consistency.level == CONSISTENCY_UNIQUE_IDS
+               ? 0
+               : error_set(error, ERR_BAD_INPUT,
+                           "the level %s is not defined for the model unique-ids; use the level unique-ids",
+                           consistency_name(consistency).text);
   if (consistency_is_invariant(consistency) && missing_models(consistency.level, traits->kind))
     return error_set(
         error, ERR_BAD_INPUT, "the level %s needs the model %s, not %s; choose another level or model",

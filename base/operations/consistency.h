@@ -19,6 +19,7 @@ enum consistency_level {
   CONSISTENCY_BOUNDS,
   CONSISTENCY_BALANCES,
   CONSISTENCY_TOTALS,
+  CONSISTENCY_UNIQUE_IDS,
   CONSISTENCY_LOG,             /* The only level of logs */
   CONSISTENCY_OF_TRANSACTIONS, /* The first of the TRANSACTION_LEVELS; see consistency_of_transactions() */
 };
@@ -45,7 +46,7 @@ struct consistency {
   "strict-serializable"
 #define CONSISTENCY_NAMES                                                                                                     \
   "linearizable, stale:TIME, writes, ordered-sequential or sequential; for sets and counters eventual; for counters bounds; " \
-  "for banks balances or totals; for logs log; for transactions " ISOLATION_NAMES
+  "for banks balances or totals; for ids unique-ids; for logs log; for transactions " ISOLATION_NAMES
 #define STALE_BOUND_MAX_NS (86400 * NS_PER_S)
 
 static inline bool consistency_is_weak(struct consistency consistency) {

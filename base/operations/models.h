@@ -29,6 +29,9 @@ struct function {
   const char *alias; /* The name in other tools, or NULL */
 };
 
+/* Maelstrom's error, as JSON. A cas that fails with it has read null. */
+#define KEY_DOES_NOT_EXIST "\"key-does-not-exist\""
+
 /* Maelstrom's name for an add to a set. */
 #define BROADCAST_FUNCTION "broadcast"
 
@@ -54,6 +57,7 @@ enum model_id {
   MODEL_S3,
   MODEL_POSIX,
   MODEL_BANK,
+  MODEL_UNIQUE_IDS,
   OBJECT_MODEL_COUNT, /* The models before this have independent objects */
   MODEL_LIST_APPEND = OBJECT_MODEL_COUNT,
   MODEL_RW_REGISTER,
@@ -90,6 +94,7 @@ enum object_kind {
   OBJECT_LOCK,
   OBJECT_COUNTER,
   OBJECT_BANK,
+  OBJECT_IDS,
   OBJECT_DIRECTORY, /* Names that clients reach through a mount, with errno values as normal responses */
 };
 

@@ -241,26 +241,26 @@ static void describe(const struct log_index *index, struct check_result *result)
 
 static void add_warnings(const struct log_index *index, uint32_t missed, struct check_result *result) {
   if (result->counts.unconfirmed > 0)
-    warnings_add(&result->warnings,
+    warnings_add(&result->warnings, WARNING_UNREAD_WRITES,
                  "no poll returned %" PRIu32
                  " of the acknowledged entries, so they may be lost; record a final read",
                  result->counts.unconfirmed);
   if (index->has_final_read && missed > 0)
-    warnings_add(&result->warnings,
+    warnings_add(&result->warnings, WARNING_UNREAD_WRITES,
                  "the final read did not reach %" PRIu32
                  " of the acknowledged entries, so they may have been lost after they were polled",
                  missed);
   if (index->appends_without_offset > 0)
-    warnings_add(&result->warnings,
+    warnings_add(&result->warnings, WARNING_UNCHECKED_RESULTS,
                  "%" PRIu32 " of the acknowledged appends returned no offset, so a poll could skip them",
                  index->appends_without_offset);
   if (index->unrecorded_polls > 0)
-    warnings_add(&result->warnings,
+    warnings_add(&result->warnings, WARNING_UNREAD_WRITES,
                  "the file lacks the results of %" PRIu32
                  " of the successful polls, as Maelstrom's do for the final ones",
                  index->unrecorded_polls);
   if (index->has_subscriptions)
-    warnings_add(&result->warnings,
+    warnings_add(&result->warnings, WARNING_PARTIAL_CHECK,
                  "a rebalance may move a subscriber, so its polls were not compared with each other");
 }
 

@@ -1,6 +1,6 @@
 target_sources(assay-check PRIVATE
   atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c reduce.c state.c
-  reading/caveats.c reading/doubts.c reading/result_doubts.c reading/results.c
+  reading/caveats.c reading/unseen.c reading/doubts.c reading/result_doubts.c reading/results.c
   explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/front.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
   explain/split.c explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/window.c
   explain/words.c
@@ -11,7 +11,7 @@ target_sources(assay-check PRIVATE
 target_sources(assay-check PRIVATE
   registers/accesses.c registers/failures.c registers/graph.c registers/moves.c registers/pieces.c registers/position.c
   registers/search.c registers/supply.c registers/versions.c registers/zones.c
-  invariants/banks.c invariants/counters.c invariants/finals.c invariants/invariants.c
+  invariants/banks.c invariants/counters.c invariants/finals.c invariants/ids.c invariants/invariants.c
   invariants/reachable.c invariants/report.c invariants/sets.c
   sessions/chains.c sessions/explain.c sessions/search.c sessions/sessions.c sessions/shrink.c sessions/steps.c)
 

@@ -246,6 +246,6 @@ bool calls_repeat_values(const struct object_model *model, const struct object_c
 extern const struct object_model register_model, cas_register_model, versioned_register_model,
     key_value_model, set_model, queue_model, unordered_queue_model, at_least_once_queue_model, stack_model,
     lock_model, mutex_model, counter_model, versioned_key_value_model, etcd_model, s3_model, posix_model,
-    bank_model;
+    bank_model, unique_ids_model;
 
 #endif

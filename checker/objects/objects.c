@@ -28,6 +28,7 @@ static const struct object_model *const object_models[OBJECT_MODEL_COUNT] = {
     [MODEL_S3] = &s3_model,
     [MODEL_POSIX] = &posix_model,
     [MODEL_BANK] = &bank_model,
+    [MODEL_UNIQUE_IDS] = &unique_ids_model,
 };
 
 bool model_checks_failure(const struct object_model *model, const struct operation *operation) {
@@ -115,6 +116,15 @@ static struct text pair_of(struct atoms *atoms, struct text first, struct text s
   return pair;
 }
 
+/* As in results.c, a cas that shows the value counts as a read, but keeps its argument. */
+static void become_empty_read(const struct objects *objects, struct call *call) {
+  assert(objects_function(objects, call) == FUNCTION_CAS && call->output.atom == ATOM_NULL);
+  call->function = 0;
+  call->outcome = OUTCOME_OK;
+  call->error = 0;
+  assert(function_forms[objects_function(objects, call)].result == RESULT_VALUE);
+}
+
 static int convert_operation(struct objects *objects, uint32_t position, const struct operation *operation,
                              struct call_list *list, struct error *error) {
   struct keyed_call keyed;
@@ -136,6 +146,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
     content.input = pair_of(&objects->atoms, content.expected, content.input);
   const enum effect effect = known ? known[function].effect : declared_effect(objects->model, name);
   const bool is_uncompared = consistency_is_invariant(objects->atoms.history->conventions.consistency) &&
+                             objects->model->entry->kind != OBJECT_IDS &&
                              !function_forms[objects->known[function]].takes_value;
   keyed.key = atoms_add(&objects->atoms, content.key).atom;
   keyed.call = (struct call){
@@ -159,6 +170,9 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
   if (known && operation->outcome == OUTCOME_FAIL)
     keyed.call.error =
         (unsigned)function_error(&known[function], operation_output(operation)) & ERROR_UNLISTED;
+  if (known && operation->outcome == OUTCOME_FAIL && keyed.call.error != ERROR_UNLISTED &&
+      text_equal(operation_output(operation), text_of(KEY_DOES_NOT_EXIST)))
+    become_empty_read(objects, &keyed.call);
   if (keyed.call.output.atom == objects->empty &&
       function_forms[objects_function(objects, &keyed.call)].result == RESULT_VALUE)
     keyed.call.output = (struct value){0};

@@ -234,7 +234,7 @@ static void warn_of_failures(const struct program_model *own, struct warnings *w
     const uint32_t known = errors.count;
     if (at->outcome == OUTCOME_FAIL && !model_checks_failure(&own->model, at) &&
         text_table_add(&errors, error) == known)
-      warnings_add(warnings,
+      warnings_add(warnings, WARNING_UNCHECKED_ERRORS,
                    "index %" PRIu64
                    ": failures with the error %s were not checked, because the model's \"errors\" lacks it",
                    at->invoke_index, excerpt_of(error).text);
@@ -275,7 +275,7 @@ int check_with_program(const struct history *history, const struct check_options
   if (status == 0 && result->verdict == VERDICT_INVALID && own.has_answered_unknown[false] &&
       !own.has_answered_unknown[true])
     warnings_add(
-        &result->warnings,
+        &result->warnings, WARNING_PARTIAL_CHECK,
         "the model allowed no call of unknown outcome; for the \"type\" info, it must not compare \"result\"");
   bytes_free(&own.request);
   hash_table_free(&own.transitions, sizeof(struct cached_transition));

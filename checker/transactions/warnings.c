@@ -12,13 +12,17 @@ static void warn_of_unseen_appends(const struct lists *lists, struct warnings *w
   const struct operation *operations = lists->history->operations;
   /* For each key: the last invocation of a read, or of an append that was read */
   uint32_t *observed_at = xcalloc(lists->key_count + 1, sizeof *observed_at);
+  const struct list_step **last_reads = xcalloc(lists->key_count + 1, sizeof(const struct list_step *));
   uint32_t count = 0, first = NONE;
   for (const struct list_step *step = lists->steps; step < lists->steps + lists->step_count; step++)
-    if (step->is_append ? is_shown(lists, step) : operations[step->transaction].outcome == OUTCOME_OK)
+    if (step->is_append ? is_shown(lists, step) : operations[step->transaction].outcome == OUTCOME_OK) {
       observed_at[step->key] = operations[step->transaction].invoke_event;
+      last_reads[step->key] = step->is_append ? NULL : step;
+    }
   for (uint32_t i = 0; i < lists->step_count; i++) {
-    const struct list_step *step = &lists->steps[i];
-    if (!step->is_append || is_shown(lists, step) || !lists_has_committed(lists, step->transaction))
+    const struct list_step *step = &lists->steps[i], *last = last_reads[step->key];
+    if (!step->is_append || !lists_has_committed(lists, step->transaction) ||
+        (is_shown(lists, step) && (!last || step->position < last->position)))
       continue;
     const struct operation *writer = &operations[step->transaction];
     const uint32_t committed_at =
@@ -29,12 +33,13 @@ static void warn_of_unseen_appends(const struct lists *lists, struct warnings *w
       first = i;
   }
   free(observed_at);
+  free(last_reads);
   if (count == 0)
     return;
   const struct step_words words = lists_step_words(lists, first);
-  warnings_add(warnings,
+  warnings_add(warnings, WARNING_MISSED_WRITES,
                "index %" PRIu64
-               ": the append of %s to key %s committed, but later reads never show it, so it may be lost "
+               ": the append of %s to key %s committed, but the last read lacks it, so it may be lost "
                "(%" PRIu32 " in all); this level allows that",
                operations[lists->steps[first].transaction].invoke_index, words.element.text, words.key.text,
                count);
@@ -75,7 +80,7 @@ static void warn_of_missed_writes(const struct lists *lists, struct warnings *wa
     return;
   const struct step_words words = lists_step_words(lists, first);
   warnings_add(
-      warnings,
+      warnings, WARNING_MISSED_WRITES,
       "index %" PRIu64
       ": the write of %s to key %s committed, but the last read shows an older value, so it may be lost (%" PRIu32
       " in all); this level allows that",
@@ -103,12 +108,12 @@ static bool reads_another_transaction(const struct lists *lists) {
 void transactions_add_warnings(const struct lists *lists, struct check_result *result) {
   const struct history *history = lists->history;
   if (history->lacks_invocations && history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
-    warnings_add(&result->warnings,
+    warnings_add(&result->warnings, WARNING_NO_REAL_TIME,
                  "the history has no invocations, so real time cannot be checked; the level is %s",
                  consistency_name(result->consistency).text);
   if (history->lacks_invocations && history->sessionless_line != 0 &&
       history->conventions.consistency.level == CONSISTENCY_UNSPECIFIED)
-    warnings_add(&result->warnings,
+    warnings_add(&result->warnings, WARNING_NO_SESSIONS,
                  "the history has no processes, so sessions cannot be checked; if another member names them, "
                  "pass --member NAME=process");
   bool has_append = false;
@@ -120,10 +125,11 @@ void transactions_add_warnings(const struct lists *lists, struct check_result *r
     (lists->are_registers ? warn_of_missed_writes : warn_of_unseen_appends)(lists, &result->warnings);
   const char *write = lists->are_registers ? "write" : "append";
   if (!has_append)
-    warnings_add(&result->warnings, "no %s committed, so the verdict says little", write);
+    warnings_add(&result->warnings, WARNING_NOTHING_OBSERVED, "no %s committed, so the verdict says little",
+                 write);
   else if (!reads_another_transaction(lists))
     warnings_add(
-        &result->warnings,
+        &result->warnings, WARNING_NOTHING_OBSERVED,
         "no read shows any %s of another transaction, so the verdict says little; read each key after its %ss",
         write, write);
 }

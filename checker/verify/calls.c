@@ -81,6 +81,11 @@ static const char *read_call(const struct meaning *meaning, const struct operati
                                  .complete = operation->complete_event,
                                  .key = verified_unless_null(operation->arguments->key),
                                  .input = verified_unless_null(operation_input(operation))};
+  if (call->end == END_REFUSED && text_equal(call->error, text_of(KEY_DOES_NOT_EXIST))) {
+    call->end = END_DONE; /* Its previous value is null, and it wrote nothing. */
+    call->returns = RETURNS_PREVIOUS;
+    call->only_reads = true;
+  }
   return call->end == END_NOTHING ? NULL : split_values(meaning, operation, call);
 }
 
@@ -90,7 +95,7 @@ static const char *read_call(const struct meaning *meaning, const struct operati
 static bool apply(struct verified_call *call, enum returns meaning, bool is_guessed) {
   if (meaning == RETURNS_WRITTEN && call->end == END_UNKNOWN && !call->input.data)
     call->end = END_NOTHING;
-  if (call->end != END_DONE || meaning == RETURNS_IGNORED)
+  if (call->end != END_DONE || call->only_reads || meaning == RETURNS_IGNORED)
     return true;
   if (meaning == RETURNS_WRITTEN) {
     if (!call->input.data || !call->only_confirms)

@@ -634,6 +634,7 @@ bool verified_objects_execute(struct verified_objects *objects, size_t position,
   case MODEL_POSIX:
     return verified_posix_execute(&object->names, call, found);
   case MODEL_BANK:
+  case MODEL_UNIQUE_IDS:
   case MODEL_LOG:
   case MODEL_AT_LEAST_ONCE_LOG:
   case MODEL_RW_REGISTER:

@@ -8,11 +8,19 @@
 
 #include "harness/check/explanation.h"
 #include "harness/check/losses/losses.h"
+#include "harness/check/losses/marked.h"
 #include "harness/check/model_process.h"
 #include "harness/common/document.h"
 #include "harness/store/result.h"
 #include "harness/store/store.h"
 #include "harness/store/whole.h"
+
+void checked_make_vacuous(struct check_result *result, const char *reason) {
+  assert(result->verdict == VERDICT_VALID);
+  free(result->explanation);
+  result->explanation = xstrdup(reason);
+  result->verdict = VERDICT_VACUOUS;
+}
 
 /* Changes a valid verdict to VERDICT_VACUOUS, with an explanation, if no operation succeeded and none failed
  * with an error that shows the state, such as "not-found" or "mismatch". Such a history has next to nothing
@@ -32,28 +40,18 @@ static void demand_answers(const struct history *history, struct check_result *r
   else
     bytes_append_format(&why, "nothing to check: none of its %s operations succeeded",
                         count_text((int64_t)history->count, count));
-  bytes_append_u8(&why, 0);
-  free(result->explanation);
-  result->explanation = (char *)why.data;
-  result->verdict = VERDICT_VACUOUS;
+  checked_make_vacuous(result, (const char *)why.data);
+  bytes_free(&why);
 }
 
-/* Prefixes an error and the warnings with `path`, and adds the reader's warnings. */
-static int decide(const char *path, const struct history_flags *flags, const struct history *history,
-                  const struct check_options *options, struct check_result *result, struct error *error) {
+/* Prefixes an error with the path. */
+static int decide(struct checked *checked, const struct history_flags *flags,
+                  const struct check_options *options, struct error *error) {
   struct error own = {0};
-  const int status = flags->model_command ? model_process_check(flags, history, options, result, &own)
-                                          : check_history(history, options, result, &own);
-  if (status != 0)
-    return error_set(error, status, "%s: %s", path, own.message);
-  struct warnings all = {0};
-  for (size_t i = 0; i < history->warnings.count; i++)
-    warnings_add(&all, "%s", history->warnings.all[i]);
-  for (size_t i = 0; i < result->warnings.count; i++)
-    warnings_add(&all, "%s: %s", path, result->warnings.all[i]);
-  warnings_free(&result->warnings);
-  result->warnings = all;
-  return 0;
+  const int status = flags->model_command
+                         ? model_process_check(flags, checked->history, options, &checked->result, &own)
+                         : check_history(checked->history, options, &checked->result, &own);
+  return status == 0 ? 0 : error_set(error, status, "%s: %s", checked->path, own.message);
 }
 
 static bool is_split_by_key(const struct history *history) {
@@ -147,9 +145,13 @@ void checked_add_isolation(json_t *object, const struct check_result *result) {
 }
 
 json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result) {
-  json_t *warnings = json_array();
-  for (size_t i = 0; i < result->warnings.count; i++)
+  json_t *warnings = json_array(), *details = json_array();
+  for (size_t i = 0; i < result->warnings.count; i++) {
+    const struct warning_kind *kind = &warning_kinds[result->warnings.codes[i]];
     json_array_append_new(warnings, json_string(result->warnings.all[i]));
+    json_array_append_new(details, json_pack("{s:s, s:b, s:s}", "code", kind->code, "weakens", kind->weakens,
+                                             "text", result->warnings.all[i]));
+  }
   json_t *unchecked =
       is_split_by_key(history) ? json_pack("[sss]", "revisions", "conditions", "atomicity") : json_array();
   if (consistency_has_sessions(result->consistency))
@@ -167,6 +169,7 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
                          json_pack("{s:s?, s:b, s:I, s:o, s:o}", "model", result->model, "model_guessed",
                                    is_model_guessed(history, result), "keys", (json_int_t)result->key_count,
                                    "unchecked", unchecked, "warnings", warnings));
+  json_object_set_new(object, "warning_details", details);
   return object;
 }
 
@@ -236,7 +239,7 @@ void checked_give_up(struct checked *checked, const struct check_flags *flags, c
 }
 
 /* Returns result.json if `path` is the history of a stored run, or NULL. */
-static json_t *read_run_result(const char *program, const char *path) {
+static json_t *read_run_result(const char *path, struct warnings *warnings) {
   const char *name = basename(path);
   if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
     return NULL;
@@ -244,16 +247,32 @@ static json_t *read_run_result(const char *program, const char *path) {
        *test = checked_sibling_path(path, "test.json");
   json_t *result = document_read(result_path, NULL);
   if (!result_has_verdict(result) && file_exists(test))
-    fprintf(
-        stderr,
-        "%s: warning: the run of %s has no verdict, and this checks only its history; assay judge also checks crashes, recovery and the final read\n",
-        program, shown(path));
+    warnings_add(
+        warnings, WARNING_RUN_NOT_VALID,
+        "its run has no verdict, and this checks only the history; assay judge also checks crashes, recovery and the final read");
   free(test);
   free(result_path);
   return result;
 }
 
-/* A history does not say which of its reads were final. */
+/* Judges what the checker leaves open in a valid history. A run waits before its final read only as long as
+ * its own level needs. */
+static void judge_pass(struct checked *checked, const struct history_flags *flags) {
+  const struct history *history = checked->history;
+  struct check_result *result = &checked->result;
+  checked->outcomes.final_keys =
+      marked_reads_judge(history, flags->initial ? text_of(flags->initial) : history_initial(history),
+                         !history->conventions.is_of_run || !flags->consistency, result);
+  if (result->verdict != VERDICT_VALID)
+    return;
+  if (history_family(history) != FILE_SYSTEM_FAMILY)
+    outcomes_add_warnings(&checked->outcomes, &result->warnings);
+  if (result_has_verdict(checked->run) && result_verdict(checked->run) != RUN_VALID)
+    warnings_add(&result->warnings, WARNING_RUN_NOT_VALID,
+                 "its run is not valid, and this checks only the history");
+}
+
+/* The history of an older run does not say which of its reads were final. */
 static void take_final_read(struct checked *checked) {
   const json_t *run = checked->run, *losses = json_object_get(run, "final_read");
   checked->loss = losses_title(losses, explanation_has_two_writers(json_object_get(run, "story")));
@@ -276,14 +295,22 @@ int checked_read(const char *program, const char *path, const struct check_flags
   }
   if (status != 0)
     return status;
-  status = decide(path, &flags->history, checked->history, &options, &checked->result, error);
-  warnings_print(status == 0 ? &checked->result.warnings : &checked->history->warnings, program);
+  struct warnings all = {0};
+  warnings_add_all(&all, &checked->history->warnings, NULL);
+  status = decide(checked, &flags->history, &options, error);
   if (status == 0) {
+    checked->outcomes = outcomes_count(checked->history);
     demand_answers(checked->history, &checked->result);
-    checked->run = read_run_result(program, path);
+    checked->run = read_run_result(path, &checked->result.warnings);
     store_demand_whole(checked->run, checked->history, &checked->result);
+    if (checked->result.verdict == VERDICT_VALID)
+      judge_pass(checked, &flags->history);
     take_final_read(checked);
+    warnings_add_all(&all, &checked->result.warnings, path);
   }
+  warnings_free(&checked->result.warnings);
+  checked->result.warnings = all;
+  warnings_print(&all, program);
   return status;
 }
 
@@ -304,6 +331,8 @@ int checked_open(const char *program, const char *store, const char *argument, s
 void checked_close(struct checked *checked) {
   check_result_free(&checked->result);
   history_free(checked->history);
+  outcomes_free(&checked->outcomes);
+  json_decref(checked->situations);
   json_decref(checked->run);
   free(checked->path);
   *checked = (struct checked){0};

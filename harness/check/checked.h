@@ -5,13 +5,16 @@
 #include <jansson.h>
 
 #include "harness/check/check_flags.h"
+#include "harness/check/outcomes.h"
 
 struct checked {
   char *path;
   struct history *history;
   struct check_result result; /* The verdict; a counterexample in it is minimised */
-  json_t *run;                /* result.json if the history is that of a run, or NULL */
-  const char *loss;           /* For the history of a run: losses_title() of its final read */
+  struct outcomes outcomes;
+  json_t *situations; /* After situations_judge_recorded(); otherwise NULL */
+  json_t *run;        /* result.json if the history is that of a run, or NULL */
+  const char *loss;   /* For the history of a run: losses_title() of its final read */
   double read_seconds;
   bool is_unread; /* A budget ran out while reading, so the verdict is unknown and `history` is empty */
 };
@@ -26,6 +29,8 @@ int checked_open(const char *program, const char *store, const char *argument, s
                  struct checked *checked, struct error *error);
 /* Gives a file that was not read the verdict unknown. */
 void checked_give_up(struct checked *checked, const struct check_flags *flags, const char *reason);
+/* Replaces the verdict valid. */
+void checked_make_vacuous(struct check_result *result, const char *reason);
 void checked_close(struct checked *checked);
 
 /* Appends what a verdict rests on, such as "; guessed model: register, 3 keys", if the user did not say it.

@@ -16,7 +16,9 @@
 #include "harness/common/help_texts.h"
 #include "harness/common/junit/junit.h"
 #include "harness/common/words.h"
+#include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/reader.h"
+#include "harness/settings/strict.h"
 #include "harness/store/store.h"
 #include "histories/histories.h"
 #include "histories/history_flags.h"
@@ -25,6 +27,7 @@ struct check_settings {
   struct check_flags check;
   const char *store, *certificate, *counterexample, *junit_path;
   bool json;
+  struct strictness strict;
   struct junit *junit; /* NULL without --junit */
   /* The command-line flags that go into the reproduce command of the JUnit report */
   struct words given_flags;
@@ -66,6 +69,9 @@ static void print_json(const struct check_settings *settings, const struct check
       (json_int_t)result->proved_events, "hints", result->hints, "pass", result->pass);
   if (settings->check.options.surveys)
     anomalies_add(object, result);
+  outcomes_add_members(&checked->outcomes, object);
+  json_object_set_new(object, "situations",
+                      checked->situations ? json_incref(checked->situations) : json_array());
   document_print(checked_add_basis(object, checked->history, result));
 }
 
@@ -108,6 +114,7 @@ static void print_text(const struct checked *checked) {
     bytes_append_u8(&text, '\n');
   }
   append_explanation(&text, result);
+  outcomes_append(&checked->outcomes, &text);
   fwrite(text.data, 1, text.size, stdout);
   fflush(stdout);
   bytes_free(&text);
@@ -120,13 +127,15 @@ static void add_verdict(const struct check_settings *settings, const struct chec
     return;
   struct bytes message = {0}, details = {0}, warnings = {0};
   for (size_t i = 0; i < result->warnings.count; i++)
-    bytes_append_format(&warnings, "%s%s", i > 0 ? "\n" : "", result->warnings.all[i]);
+    bytes_append_format(&warnings, "%s%s%s", i > 0 ? "\n" : "", result->warnings.all[i],
+                        warning_label(&warning_kinds[result->warnings.codes[i]]).text);
   append_verdict(&message, checked);
   if (result->explanation && result->verdict != VERDICT_VALID)
     bytes_append_format(&message, "%s%.*s", checked->is_unread ? "" : ": ",
                         (int)strcspn(result->explanation, "\n"), result->explanation);
   checked_append_basis(&message, checked->history, result);
   append_explanation(&details, result);
+  outcomes_append(&checked->outcomes, &details);
   add_case(settings,
            (struct junit_case){.name = checked->path,
                                .verdict = verdict_name(result->verdict),
@@ -204,6 +213,19 @@ static void give_up(void) {
   _exit(junit_finish(progress.settings->junit, worse(progress.worst, EXIT_UNKNOWN)));
 }
 
+static void reject_if_weakened(const struct strictness *strict, struct check_result *result) {
+  struct bytes codes = {0}, reason = {0};
+  for (size_t i = 0; result->verdict == VERDICT_VALID && i < result->warnings.count; i++)
+    if (strict_rejects(strict, &warning_kinds[result->warnings.codes[i]]))
+      strict_add_code(&codes, &warning_kinds[result->warnings.codes[i]]);
+  if (codes.size > 0) {
+    strict_append_reason(&reason, &codes);
+    checked_make_vacuous(result, (const char *)reason.data);
+  }
+  bytes_free(&codes);
+  bytes_free(&reason);
+}
+
 static int check_file(const struct check_settings *settings, const char *path,
                       struct etcd_client_files *clients) {
   struct checked checked;
@@ -212,15 +234,20 @@ static int check_file(const struct check_settings *settings, const char *path,
   on_allocation_failure(give_up);
   const int status = checked_read("assay check", path, &settings->check, &checked, &error);
   on_allocation_failure(NULL);
-  int exit_code = verdict_exit_code(checked.result.verdict);
   assert(status != 0 || checked.history);
+  const bool has_no_violation = status == 0 && checked.result.verdict == VERDICT_VALID;
+  if (status == 0) {
+    situations_judge_recorded(&checked);
+    reject_if_weakened(&settings->strict, &checked.result);
+  }
+  int exit_code = verdict_exit_code(checked.result.verdict);
   if (checked.history)
     etcd_client_files_add(clients, path, checked.history);
   if (status != 0) {
     exit_code = fail(settings, path, error.message);
   } else {
     report_verdict(settings, &checked, began_ns);
-    if (checked.result.verdict == VERDICT_VALID)
+    if (has_no_violation)
       report_run(settings, &checked);
     if (write_files(settings, checked.history, &checked.result, &error) != 0) {
       fprintf(stderr, "assay check: %s\n", error.message);
@@ -257,7 +284,7 @@ static int check_usage(const struct check_settings *settings, int count, struct 
                      "no history given: assay check FILE…, or name runs (latest, TEST/TIME)");
   if (count > 1 && (settings->certificate || settings->counterexample))
     return error_set(error, ERR_BAD_INPUT, "--certificate and --counterexample need a single history");
-  return 0;
+  return strict_check_flags(&settings->strict, error);
 }
 
 /* Checks the histories that the command line names. Returns the exit code. */
@@ -279,7 +306,7 @@ static int check_all(struct check_settings *settings, char *const *names, int co
   return progress.worst;
 }
 
-#define OWN_FLAGS 6u
+#define OWN_FLAGS 8u
 
 int check_command(int argc, char **argv) {
   struct check_settings settings = {.check = check_flags_default(), .store = "store"};
@@ -294,6 +321,7 @@ int check_command(int argc, char **argv) {
       {"store", FLAG_STRING, &settings.store, "DIR", "directory of stored runs (default store)", 0, 0},
       {"json", FLAG_BOOL, &settings.json, NULL, "print one JSON object per file", 0, 0},
       JUNIT_FLAG(&settings.junit_path),
+      STRICT_FLAGS(&settings.strict),
   };
   check_flags_declare(&settings.check, flags + OWN_FLAGS);
   const struct flag_set set = {
@@ -304,7 +332,7 @@ int check_command(int argc, char **argv) {
       .summary =
           "Decides whether recorded histories are linearizable, or keep a weaker guarantee or an isolation level.\n"
           "Exit codes: 0 valid, 1 invalid,\n"
-          "2 unknown (also if a run's history is truncated) or vacuous (no operation succeeded),\n"
+          "2 unknown (also if a run's history is truncated) or vacuous (it shows too little),\n"
           "3 a history is unreadable or ambiguous, 64 wrong usage. With several files, the first of\n"
           "1, 3, 2 and 0 applies.",
       .positional = "FILE|RUN…",

@@ -13,6 +13,7 @@
 #include "harness/common/commands.h"
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
+#include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/reader.h"
 #include "harness/store/store.h"
 #include "histories/recorded.h"
@@ -169,6 +170,7 @@ static int explain(void *context, struct error *error) {
   history_flags_free(&settings->check.history);
   if (exit_code != 0)
     return exit_code;
+  situations_judge_recorded(&checked);
   if (settings->json || checked.result.verdict == VERDICT_INVALID) {
     struct surroundings around;
     surroundings_read(checked.path, &around);

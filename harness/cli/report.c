@@ -7,6 +7,7 @@
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
 #include "harness/common/words.h"
+#include "harness/judge/situations/situations.h"
 #include "harness/report/history_page.h"
 #include "harness/report/page.h"
 #include "harness/report/report.h"
@@ -31,6 +32,8 @@ static int report_file(struct report_settings *settings, const char *found, stru
   struct checked checked;
   int exit_code =
       checked_open("assay report", settings->store, settings->of, &settings->check, &checked, error);
+  if (exit_code == 0)
+    situations_judge_recorded(&checked);
   if (checked.is_unread) /* An empty page must not replace an earlier one. */
     exit_code = error_set(error, ERR_BUDGET, "%s", checked.result.explanation);
   else if (exit_code == 0)

@@ -284,6 +284,8 @@ static int check(struct settings *s, struct error *error) {
   if (s->seed < 0)
     s->seed = (int64_t)(random_seed_from_system() & ((1 << 30) - 1));
   s->cluster_id = (int64_t)(random_seed_from_system() >> 12);
+  if (strict_check_flags(&s->strict, error) != 0)
+    return ERR_BAD_INPUT;
   if (s->required.count == 0)
     return 0;
   struct words shapes = rotation_shape_names(s);

@@ -70,6 +70,9 @@ static int print_values(void *context, struct error *error) {
                                                      .mount_workload = mount_workloads[workload].name});
   print_and_free("consistency", &values.levels);
   print_and_free("require", &values.situations);
+  struct words codes = {0};
+  strict_list_codes(&codes);
+  print_and_free("allow", &codes);
   print_and_free("leave-out", &values.omissions);
   return 0;
 }

@@ -106,6 +106,7 @@ const struct main_flag check_main_flags[] = {
     {"model", "register, key-value, set, queue, list-append, …"},
     {"consistency", "linearizable, sequential, snapshot-isolation, …"},
     {"initial", "the value of each object before the first write"},
+    {"strict", "exit with 2 if a warning weakens a pass"},
     {"all", "list each kind of anomaly, not only the first"},
     {"counterexample", "if invalid, write the few operations that show it"},
     {"time-budget", "give up after this time (default 60s)"},
@@ -122,7 +123,7 @@ const struct flag_group run_flag_groups[] = {
     {"faults",
      "nemesis schedule inject heal fault-interval fault-duration fault-every follow-up until-failover"},
     {"the verdict",
-     "consistency settle final live-within crashes floor require availability availability-response availability-transfer "
+     "consistency settle final live-within crashes floor require strict allow availability availability-response availability-transfer "
      "availability-errors online stop-at-first time-budget memory-budget"},
     {"the machines that run the nodes",
      "provider link host ssh ssh-config agent remote-directory clocks vagrant-directory"},
@@ -132,9 +133,9 @@ const struct flag_group run_flag_groups[] = {
 };
 
 const struct flag_group check_flag_groups[] = {
-    {"the verdict", "model consistency initial all model-command model-timeout"},
+    {"the verdict", "model consistency initial strict allow all model-command model-timeout"},
     {"reading a file",
-     "store format keys returns empty member function missing-is-null time-unit merge-by-time"},
+     "store format keys returns empty error member function missing-is-null time-unit merge-by-time"},
     {"time and memory", "time-budget weaker-budget memory-budget threads engine ignore-hints"},
     {0},
 };

@@ -29,7 +29,7 @@ const struct settings settings_initial = {
     .cluster = {CLUSTER_SETTINGS_DEFAULTS},
     .store = "store",
     .vagrant_directory = "vagrant",
-    .floor = 100,
+    .floor = FLOOR_DEFAULT,
     .time_budget_ns = 60 * NS_PER_S,
 };
 
@@ -168,6 +168,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"require", FLAG_LIST, &s->required, "NAMES",
        "comma-separated situations without which the run is vacuous, as in failover, or all (docs/reference/situations.md)",
        0, 0},
+      STRICT_FLAGS(&s->strict),
       {"online", FLAG_BOOL, &s->online, NULL,
        "also check the history during the run, and report a violation immediately", 0, 0},
       {"stop-at-first", FLAG_BOOL, &s->stop_at_first, NULL,

@@ -9,6 +9,7 @@
 #include "base/operations/consistency.h"
 #include "harness/common/junit/junit.h"
 #include "harness/settings/cluster.h"
+#include "harness/settings/strict.h"
 #include "nemesis/nemesis.h"
 #include "workloads/shapes.h"
 
@@ -21,6 +22,8 @@ enum availability_mode { AVAILABILITY_OFF, AVAILABILITY_REPORT, AVAILABILITY_REQ
 
 /* Selects which node crashes fail a run. */
 enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_PANIC, CRASHES_FAIL, CRASHES_IGNORE };
+
+#define FLOOR_DEFAULT 100
 
 struct settings {
   const char *name;                    /* name of the test, which is also its directory in the store */
@@ -49,6 +52,7 @@ struct settings {
   int64_t client_processes;
   double rate; /* total operations per second; 0 for no limit */
   struct flag_list leave_out;
+  struct strictness strict;
   int64_t operations_per_set;
   int64_t request_timeout_ns;
   int64_t live_within_ns;              /* time allowed for recovery after the last heal */

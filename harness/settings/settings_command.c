@@ -141,7 +141,7 @@ static json_t *value_json(const struct flag *flag) {
 static void name_member(const struct flag *flag, char name[64]) {
   const bool many = flag->kind == FLAG_LIST && strcmp(flag->name, "fault-every") != 0 &&
                     strcmp(flag->name, "old") != 0 && strcmp(flag->name, "leave-out") != 0 &&
-                    strcmp(flag->name, "require") != 0;
+                    strcmp(flag->name, "require") != 0 && strcmp(flag->name, "allow") != 0;
   const char *suffix = "";
   if (flag->kind == FLAG_DURATION)
     suffix = "_ns";

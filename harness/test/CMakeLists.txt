@@ -31,6 +31,7 @@ foreach(name system client_queries etcd power foreign recorders own_model invari
   assay_e2e_test(${name})
 endforeach()
 assay_e2e_test(help)
+assay_e2e_test(trust)
 assay_e2e_test(templates)
 assay_e2e_test(log)
 assay_e2e_test(clock_programs)

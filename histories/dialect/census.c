@@ -26,7 +26,9 @@ struct unused_member {
   size_t invocations;      /* Number of invocations that have it */
   uint64_t condition_line; /* A write other than a cas that has it as an expected value */
   struct bytes keys;       /* Array of struct text: its value for each invocation */
-  struct bytes results;    /* The same for the completions of writes, if its name suggests a value */
+  bool names_node, names_process; /* By its name */
+  struct bytes places; /* The same for the reads if it may name a node, or for all if it may name a process */
+  struct bytes results; /* The same for the completions of writes, if its name suggests a value */
 };
 
 /* An invocation that needs an argument and has no "value". */
@@ -108,7 +110,10 @@ static struct unused_member *find_member(struct census *census, struct history *
     return NULL;
   ARRAY_MAKE_ROOM(census->members, census->member_count, census->member_capacity);
   census->members[census->member_count] =
-      (struct unused_member){.name = history_copy_text(history, name.data, name.size), .role = role};
+      (struct unused_member){.name = history_copy_text(history, name.data, name.size),
+                             .role = role,
+                             .names_node = field_may_name_node(name),
+                             .names_process = field_may_name_process(name)};
   return &census->members[census->member_count++];
 }
 
@@ -158,6 +163,10 @@ void census_add_member(struct census *census, struct history *history, const str
   if (has_word(FINAL_MEMBERS, name) && has_word(" true 1 ", without_quotes(json)))
     history->operations[line->operation - history->operations].is_final = true;
   struct unused_member *member = spells_null(json) ? NULL : find_member(census, history, name);
+  if (member && (member->names_process ? history->lacks_invocations && history->sessionless_line != 0
+                                       : member->names_node && line->operation->node == NO_NODE &&
+                                             function_of(line->operation) == FUNCTION_READ))
+    column_set(&member->places, history, line->operation, history_text(history, json.data, json.size));
   if (!member || suggests_circumstance(member->role) ||
       (member->role == FIELD_ERROR && line->operation->outcome != OUTCOME_OK))
     return;
@@ -190,9 +199,7 @@ static void __attribute__((format(printf, 2, 3))) object(struct history *history
 static void defer_objection(struct history *history, enum candidate_kind kind, struct text *values,
                             bool is_likely) {
   assert(history->objection);
-  struct member_candidate *candidate = history_allocate(history, sizeof *candidate);
-  *candidate = (struct member_candidate){kind, values, is_likely, history->objection, history->candidates};
-  history->candidates = candidate;
+  history_add_candidate(history, kind, values, is_likely, history->objection);
   history->objection = NULL;
 }
 
@@ -342,7 +349,7 @@ static void conclude_missing(const struct census *census, struct history *histor
     defer_objection(history, CANDIDATE_UNRECORDED, column_keep(&census->bare_results, history), false);
   }
   if (bare || (result_line != 0 && !is_usual))
-    warnings_add(&history->warnings,
+    warnings_add(&history->warnings, WARNING_MISSING_VALUE,
                  "%s:%" PRIu64 ": \"value\" is missing and was read as null; --missing-is-null confirms that",
                  name, bare ? bare->line : result_line);
 }
@@ -424,7 +431,7 @@ static void conclude_late_keys(const struct census *census, struct history *hist
              never_repeats = distinct.count == count && !census->is_key_named;
   hash_table_free(&distinct, sizeof(uint64_t));
   if (!has_early_keys && (is_single ? keyless != NULL : never_repeats && !is_for_program(history))) {
-    warnings_add(&history->warnings,
+    warnings_add(&history->warnings, WARNING_UNUSED_KEY,
                  "%s:%" PRIu64 ": only completions have the member \"key\", and the check does not use it",
                  name, census->late_key_line);
     if (!is_single)
@@ -468,7 +475,7 @@ static void conclude_unused(const struct census *census, struct history *history
         ": the model would not see %s; record arguments and results in \"value\", or pass --member NAME=ROLE with the role key, value, result or " NAME_IGNORED,
         line, (const char *)names.data);
   else if (count > 0)
-    warnings_add(&history->warnings,
+    warnings_add(&history->warnings, WARNING_UNUSED_MEMBER,
                  "%s:%" PRIu64
                  ": the check does not use the member%s %s%s; --member NAME=ROLE assigns a role, such "
                  "as key, value, result or " NAME_IGNORED,
@@ -477,8 +484,29 @@ static void conclude_unused(const struct census *census, struct history *history
   bytes_free(&names);
 }
 
+/* ---- Nodes and processes under other names ---- */
+
+static void conclude_places(const struct census *census, struct history *history) {
+  for (const struct unused_member *member = census->members; member < census->members + census->member_count;
+       member++) {
+    if (member->places.size == 0)
+      continue;
+    const char *word = shell_word(member->name.data),
+               *role = field_role_name(member->names_process ? FIELD_PROCESS : FIELD_NODE);
+    struct error refusal;
+    error_set(
+        &refusal, ERR_BAD_INPUT,
+        "the verdict depends on whether the member \"%s\" names the %s; pass --member %s=%s if it does, or --member %s=" NAME_IGNORED,
+        member->name.data, role, word, role, word);
+    history_add_candidate(history, member->names_process ? CANDIDATE_PROCESS : CANDIDATE_NODE,
+                          column_keep(&member->places, history), false, refusal.message);
+  }
+}
+
 void census_conclude(const struct census *census, struct history *history, const char *name,
                      enum omission omission) {
+  if (census->member_count > 0)
+    conclude_places(census, history);
   if (census->late_key_line != 0)
     conclude_late_keys(census, history, name);
   if (!is_for_program(history))
@@ -494,6 +522,7 @@ void census_free(struct census *census) {
   for (size_t i = 0; i < census->member_count; i++) {
     bytes_free(&census->members[i].keys);
     bytes_free(&census->members[i].results);
+    bytes_free(&census->members[i].places);
   }
   bytes_free(&census->bare_results);
   bytes_free(&census->late_keys);

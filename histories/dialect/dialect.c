@@ -39,6 +39,7 @@ const struct function_form function_forms[KNOWN_FUNCTIONS] = {
     [FUNCTION_LAPSE] = {TEXT("lapse"), true, RESULT_OF_WRITE, 0, ""},
     [FUNCTION_INCR] = {TEXT("incr"), false, RESULT_OF_WRITE, PREVIOUS | WRITTEN, " inc increment incrby "},
     [FUNCTION_DECR] = {TEXT("decr"), false, RESULT_OF_WRITE, PREVIOUS | WRITTEN, " dec decrement decrby "},
+    [FUNCTION_GENERATE] = {TEXT("generate"), false, RESULT_VALUE, 0, " generate-id next-id nextid nextval "},
     [FUNCTION_OTHER] = {TEXT(""), false, RESULT_OF_WRITE, 0, ""},
 };
 

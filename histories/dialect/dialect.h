@@ -30,6 +30,7 @@ enum known_function {
   FUNCTION_LAPSE,
   FUNCTION_INCR,
   FUNCTION_DECR,
+  FUNCTION_GENERATE,
   FUNCTION_OTHER,
   KNOWN_FUNCTIONS
 };
@@ -129,7 +130,7 @@ struct text name_map_find(const struct name_map *renames, struct text theirs);
 
 /* What the user knows about a recorder. A zeroed struct means nothing. */
 struct dialect {
-  struct name_map members, functions;
+  struct name_map members, functions, errors;
   struct conventions conventions;
   bool folds_case; /* True to read "PUT" as "put". Custom models need the exact names. */
 };

@@ -105,15 +105,36 @@ static enum field_role role_of_time(struct text word, bool has_unit) {
   return FIELD_OTHER;
 }
 
-enum field_role field_role_guessed(struct text path) {
-  char letters[32];
+#define NAME_LETTERS_MAX 32
+
+/* Returns the letters and digits of the last part of a path. */
+static struct text letters_of(struct text path, char letters[NAME_LETTERS_MAX]) {
   size_t size = 0;
   for (size_t i = 0; i < path.size; i++)
     if (path.data[i] == '.')
       size = 0;
-    else if (isalnum((unsigned char)path.data[i]) && size < sizeof letters)
+    else if (isalnum((unsigned char)path.data[i]) && size < NAME_LETTERS_MAX)
       letters[size++] = path.data[i];
-  const struct text word = text_make(letters, size);
+  return text_make(letters, size);
+}
+
+bool field_may_name_node(struct text path) {
+  char letters[NAME_LETTERS_MAX];
+  return has_word(" nodeid nodename host hostname server serverid endpoint replica replicaid instance peer "
+                  "address addr site ",
+                  letters_of(path, letters));
+}
+
+bool field_may_name_process(struct text path) {
+  char letters[NAME_LETTERS_MAX];
+  const struct text word = letters_of(path, letters);
+  return has_word(roles[FIELD_PROCESS].spellings, word) ||
+         has_word(" session sessionid sid connection connectionid conn connid workerid ", word);
+}
+
+enum field_role field_role_guessed(struct text path) {
+  char letters[NAME_LETTERS_MAX];
+  const struct text word = letters_of(path, letters);
   const enum field_role role = role_spelled(word) ?: role_of_time(word, time_unit_in_name(path) != UNIT_NONE);
   if (role == FIELD_DURATION && (field_is_of_input(path) || field_is_of_output(path)))
     return FIELD_IGNORED;
@@ -160,6 +181,7 @@ static struct field_name name_of(struct text path) {
                              .is_message = has_word(inputs, path) || has_word(outputs, path),
                              .is_argument =
                                  field_is_of_input(path) || has_word(" input in arg args argument ", path),
+                             .may_name_node = field_may_name_node(path),
                              .is_key = has_word(" key ", dot ? text_of(dot + 1) : path)};
 }
 

@@ -35,6 +35,10 @@ enum field_role field_role_named(struct text name);
  * for circumstances, such as a host. */
 enum field_role field_role_guessed(struct text path);
 
+/* These return true if a member that was not given that role may have it, as "host" and "session" may. */
+bool field_may_name_node(struct text path);
+bool field_may_name_process(struct text path);
+
 /* What the path of a member suggests. It is worked out once for each path. */
 struct field_name {
   enum field_role own_role : 8, guessed_role : 8; /* In Assay's lines, and by field_role_guessed() */
@@ -42,7 +46,8 @@ struct field_name {
   bool is_of_input : 1, is_of_output : 1; /* Inside a request, as "Input.Key" is, or inside a response */
   bool is_message : 1;                    /* A request or a response itself */
   bool is_argument : 1;                   /* It cannot be a result, unlike "value". */
-  bool is_key : 1;                        /* Its last part is "key". */
+  bool may_name_node : 1;
+  bool is_key : 1; /* Its last part is "key". */
 };
 
 struct field {

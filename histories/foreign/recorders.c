@@ -30,6 +30,7 @@ int64_t recorded_process(struct history *history, struct text name) {
 }
 
 int32_t recorded_node(struct history *history, struct text json) {
+  const struct text name = json;
   if (json.size >= 3 && json.data[0] == '"') {
     const size_t before = json.data[1] == 'n' ? 2 : 1;
     json = text_make(json.data + before, json.size - before - 1);
@@ -38,7 +39,14 @@ int32_t recorded_node(struct history *history, struct text json) {
   for (size_t i = 0; i < json.size && node <= INT32_MAX; i++)
     node = json.data[i] >= '0' && json.data[i] <= '9' ? 10 * node + (json.data[i] - '0') : INT64_MAX;
   history->arena->has_other_nodes |= node > INT32_MAX;
-  return node <= INT32_MAX ? (int32_t)node : -1;
+  if (node <= INT32_MAX)
+    return (int32_t)node;
+  if (spells_null(name))
+    return NO_NODE;
+  double number;
+  if (read_number(name, &number) && number <= NO_NODE && number >= INT32_MIN)
+    return (int32_t)number;
+  return NO_NODE - 1 - (int32_t)(checksum(name.data, name.size) >> 34);
 }
 
 void append_logged_time(struct bytes *out, size_t start, struct text logged) {

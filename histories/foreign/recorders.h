@@ -9,8 +9,8 @@
  * this history. */
 int64_t recorded_process(struct history *history, struct text name);
 
-/* Returns the number of a node: 2, "2" and Jepsen's "n2" all give 2. Any other value gives -1, and makes
- * recorded_other_nodes() true. */
+/* Returns the number of a node: 2, "2" and Jepsen's "n2" all give 2. Any other name gets a number
+ * below NO_NODE from its checksum, which a saved history keeps, and makes recorded_other_nodes() true. */
 int32_t recorded_node(struct history *history, struct text json);
 
 /* If `out` ends with an operation's JSON object from `start` on, adds the time in a logger's text as its

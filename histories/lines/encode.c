@@ -323,6 +323,9 @@ void encode_call(struct bytes *out, const struct operation *call, bool completio
     PUT(out, ",\"final\":true");
   if (completion && call->node >= 0)
     put_number_member(out, &(bool){false}, "\"node\":", (uint64_t)call->node);
+  else if (completion &&
+           call->node != NO_NODE) /* Its name is gone, but final reads depend on its identity. */
+    bytes_append_format(out, ",\"node\":%d", (int)call->node);
   PUT(out, "}\n");
 }
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "histories/arena.h"
+#include "histories/dialect/errors.h"
 #include "histories/lines/parser.h"
 
 static bool contains(const struct line_text *line, const char *word) {
@@ -107,10 +108,11 @@ int parser_conclude(struct parser *parser) {
     return ERR_BAD_INPUT;
   }
   if (parser->skipped_count == 1)
-    warnings_add(&history->warnings, "%s:%" PRIu64 ": this line is not an operation and was skipped",
-                 parser->name, parser->skipped_line);
+    warnings_add(&history->warnings, WARNING_SKIPPED_LINES,
+                 "%s:%" PRIu64 ": this line is not an operation and was skipped", parser->name,
+                 parser->skipped_line);
   else if (parser->skipped_count > 1)
-    warnings_add(&history->warnings,
+    warnings_add(&history->warnings, WARNING_SKIPPED_LINES,
                  "%s:%" PRIu64 ": this line is not an operation and was skipped, like %" PRIu64 " more",
                  parser->name, parser->skipped_line, parser->skipped_count - 1);
   enum omission omission = OMISSION_UNEXPLAINED;
@@ -121,6 +123,9 @@ int parser_conclude(struct parser *parser) {
   for (size_t i = 0; i < parser->dialect.members.count; i++)
     parser->census.is_key_named |= field_role_named(parser->dialect.members.all[i].ours) == FIELD_KEY;
   census_conclude(&parser->census, history, parser->name, omission);
+  if (parser->subject == SUBJECT_CALLS && !history->conventions.is_of_run &&
+      !text_equal(history->model, text_of(PROGRAM_MODEL_NAME)))
+    errors_conclude(history, &parser->dialect.errors);
   if (parser->subject == SUBJECT_FILE_SYSTEM && parser_is_strict(parser))
     return 0;
   parser->times.must_not_decrease = !parser->places && !parser->is_timeless;

@@ -265,6 +265,8 @@ static bool finish_invocation(struct parser *parser, struct parsed_line *line) {
   struct operation *operation = history_add_operation(history, arguments, line->process, line->op_id);
   operation->invoke_time_ns = line->time.whole;
   operation->invoke_index = line->index;
+  if (arguments->kind == OPERATION_CALL)
+    operation->node = (int32_t)line->node;
   line->state->phase = PROCESS_OPEN;
   line->state->kind = arguments->kind;
   line->state->op_id = line->op_id;
@@ -335,7 +337,8 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
     decode_drop_unrelated(&parser->answer, line->state->kind);
   }
   history_end_operation(parser->history, operation, outcomes[line->type], &parser->answer);
-  operation->node = (int32_t)line->node;
+  if (line->node != NO_NODE)
+    operation->node = (int32_t)line->node;
   history_set_hints(parser->history, operation, (struct hints){line->commit, line->term});
   operation->complete_time_ns = line->time.whole;
   operation->complete_index = line->index;

@@ -6,7 +6,7 @@
 
 /* ---- Unsupported workloads ---- */
 
-enum workload { TRANSACTIONS, MULTI_REGISTER, LISTS, UNIQUE_IDS, COMMENTS, WORKLOAD_COUNT };
+enum workload { TRANSACTIONS, MULTI_REGISTER, LISTS, COMMENTS, WORKLOAD_COUNT };
 
 static const struct {
   const char *what, *instead;
@@ -24,8 +24,6 @@ static const struct {
     [LISTS] = {"appends to lists",
                "record them as transactions such as [[\"append\", key, element]] (--model list-append)",
                " append ", " "},
-    [UNIQUE_IDS] = {"requests for unique ids", "Jepsen's own checker unique-ids checks them", " unique-ids ",
-                    " generate "},
     [COMMENTS] = {"inserts that are read together", "elle-cli checks them (--model comments, sequential)",
                   " comments sequential ", " "},
 };
@@ -59,6 +57,7 @@ static const struct relaxed_workload {
     {" broadcast g-set ", BROADCAST_FUNCTION, MODEL_SET, CONSISTENCY_EVENTUAL},
     {" g-counter pn-counter ", NULL, MODEL_COUNTER, CONSISTENCY_EVENTUAL},
     {" bank ", "transfer", MODEL_BANK, CONSISTENCY_BALANCES},
+    {" unique-ids ", "generate", MODEL_UNIQUE_IDS, CONSISTENCY_UNIQUE_IDS},
     {" " LONG_FORK_NAME " ", NULL, MODEL_RW_REGISTER,
      CONSISTENCY_OF_TRANSACTIONS + ISOLATION_SNAPSHOT *TRANSACTION_ORDERS},
 };

@@ -45,7 +45,7 @@ int interval_add(struct parser *parser, const struct timed_operation *operation)
   invocation.type = TYPE_INVOKE;
   invocation.time = operation->call_time;
   completion.type = types[operation->outcome];
-  if (operation->outcome != OUTCOME_INFO || operation->call_time.is_duration)
+  if (operation->outcome != OUTCOME_INFO || operation->may_be_result || operation->call_time.is_duration)
     completion.time = operation->return_time;
   if (parser->error->code == 0 && take_members(parser, operation->invocation, &invocation) &&
       operation->completion.data && take_members(parser, operation->completion, &completion) &&

@@ -12,6 +12,7 @@ struct timed_operation {
   /* The other members of its lines, each after a comma */
   struct text invocation, completion;
   enum outcome outcome; /* OUTCOME_INFO needs no return time, and its completion may be absent */
+  bool may_be_result;   /* It is an info whose error may be a result, so its return time is kept. */
   struct text_place place;
 };
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "histories/dialect/errors.h"
 #include "histories/records/interval.h"
 #include "histories/transaction.h"
 
@@ -25,6 +26,7 @@ struct record_reader {
   bool is_for_program; /* A user's model gets requests and responses whole, as in Porcupine. */
   uint32_t error_line; /* The first record whose error was taken for an unknown outcome, or 0 */
   uint32_t open_line;  /* The first record whose return time was taken for an unknown outcome, or 0 */
+  uint64_t plain_errors[KNOWN_FUNCTIONS];
   struct error *error;
 };
 
@@ -56,8 +58,20 @@ static bool has_key(const struct fields *fields) {
   return false;
 }
 
+/* Only that level depends on the nodes, and a record with a further member is slower to read. A broadcast has
+ * it by default, and reads lists. */
+static bool may_be_eventual(const struct record_reader *reader) {
+  const struct history *history = reader->parser->history;
+  bool has_list = false;
+  for (size_t i = 0; i < reader->fields.count; i++)
+    has_list |= *reader->fields.all[i].json.data == '[';
+  return has_list || history->conventions.consistency.level == CONSISTENCY_EVENTUAL ||
+         (history->model.data && has_word(" g-counter pn-counter ", history->model));
+}
+
 /* Corrects a role that the member's name suggests too weakly. */
-static enum field_role role_in_record(const struct fields *fields, const struct field *field) {
+static enum field_role role_in_record(const struct record_reader *reader, const struct field *field) {
+  const struct fields *fields = &reader->fields;
   if (field->is_renamed)
     return field->role;
   if (field->role == FIELD_KEY && field->name.is_of_output)
@@ -73,6 +87,8 @@ static enum field_role role_in_record(const struct fields *fields, const struct 
   if (field->role == FIELD_TYPE && has_word(" type ", last_name(field->path)) &&
       outcome_named(field->json) < 0)
     return FIELD_F;
+  if (field->role == FIELD_IGNORED && field->name.may_name_node && may_be_eventual(reader))
+    return FIELD_OTHER;
   return field->role == FIELD_IGNORED && has_word(FINAL_MEMBERS, field->path) ? FIELD_OTHER : field->role;
 }
 
@@ -112,7 +128,7 @@ static int assign_roles(struct record_reader *reader) {
     reader->roles[role] = &no_field;
   for (size_t i = 0; i < reader->fields.count; i++) {
     struct field *field = &reader->fields.all[i];
-    field->role = role_in_record(&reader->fields, field);
+    field->role = role_in_record(reader, field);
     if (reader->is_for_program)
       field->role = role_for_program(field);
     const struct field *holder = reader->roles[field->role];
@@ -239,7 +255,8 @@ static int read_outcome(struct record_reader *reader, enum known_function functi
     *outcome = (enum outcome)named;
   } else if (error.data && (is_model_error(error) || is_posix_error(reader, error))) {
     *outcome = OUTCOME_FAIL;
-  } else if (has_error && function_forms[function].result == RESULT_VALUE && spells_absence(error)) {
+  } else if (has_error && function_forms[function].result == RESULT_VALUE && spells_absence(error) &&
+             error_meaning_given(&reader->options->dialect.errors, error) == MEANS_UNSTATED) {
     static const struct field not_found = {.json = TEXT("false")};
     reader->roles[FIELD_FOUND] = &not_found;
   } else if (has_error) {
@@ -401,6 +418,17 @@ static bool add_plain(const struct record_reader *reader, enum known_function fu
   return interval_add_plain(reader->parser, operation, key, argument, result);
 }
 
+/* Most errors repeat, so the last one that is no result is remembered. */
+static bool may_be_result(struct record_reader *reader, enum known_function function) {
+  const struct text error = reader->roles[FIELD_ERROR]->json;
+  const uint64_t sum = checksum_fold(function, error.data, error.size);
+  if (!error.data || sum == reader->plain_errors[function])
+    return false;
+  const bool may = error_may_be_result(&reader->options->dialect.errors, function, error);
+  reader->plain_errors[function] = may ? 0 : sum;
+  return may;
+}
+
 static int add_record(struct record_reader *reader) {
   if (assign_roles(reader) != 0)
     return ERR_BAD_INPUT;
@@ -417,6 +445,11 @@ static int add_record(struct record_reader *reader) {
       .process = spells_null(process) ? (struct text){0} : process, .function = name, .place = reader->place};
   if (read_outcome(reader, function, &operation.outcome) != 0 || read_times(reader, &operation) != 0)
     return ERR_BAD_INPUT;
+  if (operation.outcome == OUTCOME_INFO && may_be_result(reader, function)) {
+    operation.may_be_result = !never_returns(&operation);
+    if (!operation.may_be_result) /* A result needs its time. */
+      reader->roles[FIELD_ERROR] = &no_field;
+  }
   if (function == FUNCTION_OTHER && !reader->is_for_program &&
       is_transaction(reader->roles[FIELD_VALUE]->json) && read_commit_flag(reader, &operation.outcome) != 0)
     return ERR_BAD_INPUT;
@@ -484,19 +517,20 @@ int records_finish(struct record_reader *reader, struct foreign *foreign) {
   if (!reader->has_return && !reader->has_duration)
     return missing(reader, FIELD_RETURN, "return time");
   if (reader->error_line != 0)
-    warnings_add(&foreign->warnings,
+    warnings_add(&foreign->warnings, WARNING_ASSUMED_OUTCOME,
                  "%s:%" PRIu32
                  ": operations with an error were taken to have an unknown outcome; add a \"type\" of "
                  "ok or fail where it is known",
                  reader->name, reader->error_line);
   if (reader->open_line != 0)
-    warnings_add(&foreign->warnings,
+    warnings_add(&foreign->warnings, WARNING_ASSUMED_OUTCOME,
                  "%s:%" PRIu32 ": operations without a return time have an unknown outcome, so their "
                  "results were not checked; a \"type\" of info confirms that",
                  reader->name, reader->open_line);
   if (foreign->text_line != 0)
-    warnings_add(&foreign->warnings, "%s:%" PRIu32 ": this line is not an operation and was skipped",
-                 reader->name, foreign->text_line);
+    warnings_add(&foreign->warnings, WARNING_SKIPPED_LINES,
+                 "%s:%" PRIu32 ": this line is not an operation and was skipped", reader->name,
+                 foreign->text_line);
   foreign->text_line = 0;
   return 0;
 }

@@ -104,7 +104,7 @@ int event_times_compare(struct event_times *times) {
                      "%s:%" PRIu32 ": this time is earlier than that of line %" PRIu32 "; %s", times->name,
                      fall.to->line, fall.from->line, advice.message);
   if (falls.unexplained.from)
-    warnings_add(&times->history->warnings,
+    warnings_add(&times->history->warnings, WARNING_DOUBTFUL_ORDER,
                  "%s:%" PRIu32 ": this time is earlier than that of line %" PRIu32
                  ", so the order of the lines may be wrong",
                  times->name, fall.to->line, fall.from->line);

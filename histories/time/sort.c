@@ -44,7 +44,7 @@ static void rank_invocation(struct event_sorter *sorter, struct timed_event *eve
   if (sorter->times->order == ORDER_OF_MERGED_LINES && use->is_unsorted && history->sessionless_line == 0) {
     history->sessionless_line = event->line;
     warnings_add(
-        &history->warnings,
+        &history->warnings, WARNING_DOUBTFUL_ORDER,
         "%s:%" PRIu32
         ": the time of this process goes back, so another client's log is taken to begin here; if the clock was set back instead, the verdict means nothing",
         sorter->times->name, event->line);
@@ -59,7 +59,8 @@ static void rank_invocation(struct event_sorter *sorter, struct timed_event *eve
 static int rank_completion(const struct event_times *times, struct timed_event *event) {
   struct operation *operation = event_operation(times, event);
   if (operation->outcome == OUTCOME_INFO &&
-      (!time_has_value(&event->time) || event->time.whole <= operation->invoke_time_ns)) {
+      (!time_has_value(&event->time) || event->time.whole < operation->invoke_time_ns ||
+       (event->time.whole == operation->invoke_time_ns && !operation->may_be_result))) {
     event->time = time_of_integer(operation->invoke_time_ns, UNIT_NS);
     event->time.billionths =
         RANK_INVOCATION; /* It leaves the operation open, but lets its process continue. */
@@ -69,7 +70,7 @@ static int rank_completion(const struct event_times *times, struct timed_event *
         "the operation returns before it is called; take both times from one monotonic clock, or give a duration its role with --member NAME=duration");
   } else {
     const bool is_early =
-        operation->outcome == OUTCOME_INFO ||
+        (operation->outcome == OUTCOME_INFO && !operation->may_be_result) ||
         (times->order == ORDER_OF_HALF_OPEN_RECORDS && event->time.whole > operation->invoke_time_ns);
     event->time.billionths = is_early ? RANK_EARLY_COMPLETION : RANK_COMPLETION;
   }
@@ -281,7 +282,7 @@ static int assign_spares(struct event_sorter *sorter) {
   times->history->clock.has_overlaps = overlap != NULL;
   if (overlap && times->history->format != FORMAT_ETCD)
     warnings_add(
-        &times->history->warnings,
+        &times->history->warnings, WARNING_OVERLAPPING_PROCESS,
         "%s:%" PRIu32
         ": this operation touches or overlaps another one of its process, and was taken to be concurrent with it; a finer clock would order them",
         times->name, overlap->line);

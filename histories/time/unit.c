@@ -317,7 +317,7 @@ static void note_missing(const struct event_times *times, const struct timed_eve
   history->clock.defect_line = event->line;
   if (event->time.form == TIME_UNREADABLE)
     warnings_add(
-        &history->warnings,
+        &history->warnings, WARNING_DOUBTFUL_ORDER,
         "%s:%" PRIu32
         ": this time is unreadable, so the order of the lines is assumed to be right; see docs/reference/times.md for the spellings",
         times->name, event->line);

@@ -196,7 +196,7 @@ static enum anomaly judge(struct bank *bank, uint32_t read, struct statement *st
   if (!bank->has_opaque_transfer)
     return ANOMALY_UNKNOWN_ACCOUNT;
   invariants_warn(
-      bank->check, call,
+      bank->check, WARNING_TOLERATED_READ, call,
       "this read has a new account, which a transfer without \"from\" and \"to\" may have created; "
       "--initial can list the accounts");
   return ANOMALY_NONE;
@@ -253,7 +253,7 @@ struct part_verdict check_bank_reads(struct invariant_check *check, const struct
   }
   if (count > 0 && !changes)
     invariants_warn(
-        check, &part->calls[reads[0]],
+        check, WARNING_NOTHING_OBSERVED, &part->calls[reads[0]],
         "no read has other balances than this one, so no transfer was observed and the verdict says little");
   check->counts.reads += count;
   check->bank_total = bank.expected;

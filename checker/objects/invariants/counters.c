@@ -60,7 +60,7 @@ static const struct call *find_contradicted(const struct counter_check *counter,
     if (value < counter->top->numbers.observed)
       return open->peak;
     invariants_warn(
-        counter->check, open->peak,
+        counter->check, WARNING_IMPOSSIBLE_READ, open->peak,
         "this read is above the final reads, so an add of unknown outcome was visible and then undone");
   }
   if (open->highest && value - open->highest->numbers.observed < counter->optional.down)
@@ -75,7 +75,7 @@ static void remember_final(struct counter_check *counter, const struct call *rea
   if (!now->highest || read->numbers.observed > now->highest->numbers.observed)
     now->highest = read;
   if (now->lowest != now->highest)
-    invariants_warn(counter->check, read,
+    invariants_warn(counter->check, WARNING_UNCONFIRMED_CONVERGENCE, read,
                     "the final reads differ, so convergence is not confirmed; an add of unknown outcome may "
                     "have taken effect between them");
 }
@@ -87,7 +87,7 @@ static void complete_read(struct counter_check *counter, const struct open_read 
   counter->check->counts.reads++;
   if (!open->is_judged) {
     if (!is_within((struct total_range){initial + begun.down, initial + begun.up}, value))
-      invariants_warn(counter->check, read,
+      invariants_warn(counter->check, WARNING_IMPOSSIBLE_READ, read,
                       "no delay explains the total that this read returned, but only final reads are judged");
     else if (!counter->now.peak || value > counter->now.peak->numbers.observed)
       counter->now.peak = read;

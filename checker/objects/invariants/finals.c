@@ -4,8 +4,8 @@
 
 /* Jepsen binds each process to one node, so a process represents its node if that is not recorded. */
 static uint64_t reader_of(const struct history *history, const struct operation *operation) {
-  if (operation->node >= 0)
-    return UINT64_C(1) << 63 | (uint64_t)operation->node;
+  if (operation->node != NO_NODE)
+    return UINT64_C(1) << 62 | (uint32_t)operation->node;
   return history->sessionless_line != 0 ? 0 : (uint64_t)operation->process;
 }
 

@@ -3,11 +3,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-void invariants_warn(struct invariant_check *check, const struct call *call, const char *text) {
+void invariants_warn(struct invariant_check *check, enum warning_code code, const struct call *call,
+                     const char *text) {
   for (size_t i = 0; i < check->warnings.count; i++)
     if (strstr(check->warnings.all[i], text))
       return;
-  warnings_add(&check->warnings, "index %" PRIu64 ": %s",
+  warnings_add(&check->warnings, code, "index %" PRIu64 ": %s",
                check->history->operations[call->operation].invoke_index, text);
 }
 
@@ -20,7 +21,9 @@ void invariants_refuse(struct invariant_check *check, const struct call *call, c
 struct part_verdict invariants_check_part(struct invariant_check *check, const struct object_calls *part,
                                           struct reason *reason) {
   const enum object_kind kind = check->objects->model->entry->kind;
-  assert(kind == OBJECT_SET || kind == OBJECT_COUNTER || kind == OBJECT_BANK);
+  assert(kind == OBJECT_SET || kind == OBJECT_COUNTER || kind == OBJECT_BANK || kind == OBJECT_IDS);
+  if (kind == OBJECT_IDS)
+    return check_unique_ids(check, part, reason);
   if (kind == OBJECT_BANK)
     return check_bank_reads(check, part, reason);
   const bool is_eventual = invariants_level(check) == CONSISTENCY_EVENTUAL;
@@ -57,7 +60,10 @@ int invariants_decide(struct invariant_check *check, struct decision *decision, 
        part++) {
     const struct part_verdict found = invariants_check_part(check, part, NULL);
     const int rank = ranks[found.verdict] + (found.anomaly == ANOMALY_LOST_WRITE);
-    check->counts.unread_keys += found.verdict == VERDICT_VACUOUS && has_write(part);
+    check->counts.unread_keys +=
+        found.verdict == VERDICT_VACUOUS && objects->model->entry->kind != OBJECT_IDS && has_write(part);
+    check->keys_without_final += invariants_level(check) == CONSISTENCY_EVENTUAL &&
+                                 found.verdict == VERDICT_VALID && check->finals.count == 0;
     if (rank > worst) {
       worst = rank;
       decision->verdict = found.verdict;

@@ -1,5 +1,6 @@
 /* invariants.h: decides the levels that judge each read by itself and need no order of the operations
- * (docs/reference/invariants.md): eventual for sets and counters, bounds for counters, and those of banks. */
+ * (docs/reference/invariants.md): eventual for sets and counters, bounds for counters, and those of banks and
+ * ids. */
 #ifndef ASSAY_CHECKER_OBJECTS_INVARIANTS_INVARIANTS_H
 #define ASSAY_CHECKER_OBJECTS_INVARIANTS_INVARIANTS_H
 
@@ -16,6 +17,7 @@ struct invariant_check {
   const struct order_budget *budget;
   struct final_reads finals;
   struct read_counts counts;
+  uint32_t keys_without_final;  /* They passed the level eventual without a final read. */
   struct set_element *elements; /* Indexed by atom, and zeroed between two objects */
   total bank_total;             /* Of the last bank */
   bool infers_total;            /* A bank has no initial value */
@@ -51,9 +53,12 @@ struct part_verdict check_counter_reads(struct invariant_check *check, const str
                                         struct reason *reason);
 struct part_verdict check_bank_reads(struct invariant_check *check, const struct object_calls *part,
                                      struct reason *reason);
+struct part_verdict check_unique_ids(struct invariant_check *check, const struct object_calls *part,
+                                     struct reason *reason);
 
 /* Each text is reported once, for the first call that it applies to. */
-void invariants_warn(struct invariant_check *check, const struct call *call, const char *text);
+void invariants_warn(struct invariant_check *check, enum warning_code code, const struct call *call,
+                     const char *text);
 void invariants_refuse(struct invariant_check *check, const struct call *call, const char *fault);
 
 static inline enum consistency_level invariants_level(const struct invariant_check *check) {

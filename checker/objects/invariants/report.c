@@ -68,6 +68,8 @@ static void describe_bank(const struct invariant_check *check, struct bytes *tex
 
 static const char *why_vacuous(const struct invariant_check *check) {
   const enum object_kind kind = check->objects->model->entry->kind;
+  if (kind == OBJECT_IDS)
+    return "nothing to check: fewer than two ids were generated";
   if (check->counts.reads == 0)
     return "nothing to check: no read succeeded";
   if (kind == OBJECT_BANK)
@@ -81,19 +83,26 @@ static const char *why_vacuous(const struct invariant_check *check) {
 
 static void add_warnings(const struct invariant_check *check, struct warnings *warnings) {
   const uint32_t failed = check->finals.failed, unread = check->counts.unread_keys;
-  for (size_t i = 0; i < check->warnings.count; i++)
-    warnings_add(warnings, "%s", check->warnings.all[i]);
+  warnings_add_all(warnings, &check->warnings, NULL);
   if (failed > 0)
-    warnings_add(warnings, "%" PRIu32 " final read%s did not succeed, so a node may not have converged",
-                 failed, plural(failed));
+    warnings_add(warnings, WARNING_FAILED_FINAL_READS,
+                 "%" PRIu32 " final read%s did not succeed, so a node may not have converged", failed,
+                 plural(failed));
+  if (check->keys_without_final > 0)
+    warnings_add(
+        warnings, WARNING_UNCONFIRMED_CONVERGENCE,
+        "%" PRIu32
+        " set%s had no final read, so convergence was not checked; wait after the last add, and then read at every node",
+        check->keys_without_final, plural(check->keys_without_final));
   if (unread > 0)
-    warnings_add(warnings, "%" PRIu32 " key%s had writes but no read that this level can check", unread,
+    warnings_add(warnings, WARNING_UNREAD_WRITES,
+                 "%" PRIu32 " key%s had writes but no read that this level can check", unread,
                  plural(unread));
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
     const enum returns meaning = check->objects->meaning.results[function].meaning;
     if (meaning == RETURNS_CHANGED || meaning == RETURNS_PREVIOUS ||
         (meaning == RETURNS_WRITTEN && check->objects->model->entry->returns_numbers))
-      warnings_add(warnings, "this level does not check the results of %s",
+      warnings_add(warnings, WARNING_UNCHECKED_RESULTS, "this level does not check the results of %s",
                    function_forms[function].name.data);
   }
 }
@@ -115,6 +124,9 @@ void invariants_report(const struct invariant_check *check, struct check_result 
     describe_set(check, result->verdict == VERDICT_VALID, &text);
   else if (kind == OBJECT_COUNTER)
     describe_counter(check, &text);
+  else if (kind == OBJECT_IDS)
+    bytes_append_format(&text, "Of %" PRIu32 " ids: %" PRIu32 " repeated. Their order was not checked.",
+                        check->counts.reads, check->counts.wrong_reads);
   else
     describe_bank(check, &text);
   check_result_set_findings(result, (const char *)text.data);

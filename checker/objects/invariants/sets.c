@@ -198,7 +198,7 @@ static void judge_repeat(struct set_check *set, uint32_t atom) {
     return;
   }
   set->check->counts.duplicated++;
-  invariants_warn(set->check, call_at(set, element->repeated),
+  invariants_warn(set->check, WARNING_TOLERATED_READ, call_at(set, element->repeated),
                   "this read has a duplicate message, which Maelstrom allows; --function broadcast=add "
                   "--consistency eventual makes that a violation");
 }

@@ -3,6 +3,8 @@
 #include <ctype.h>
 #include <inttypes.h>
 
+#include "checker/objects/reading/unseen.h"
+
 /* A recorder that never writes the model's error probably has another word for it, or none. */
 static void add_failures(const struct history *history, const struct object_model *model,
                          struct warnings *warnings) {
@@ -15,25 +17,30 @@ static void add_failures(const struct history *history, const struct object_mode
       continue;
     if (model_checks_error(model->entry, at->arguments->function, operation_output(at)))
       return;
-    if (history->conventions.is_of_run && operation_output(at).data)
+    if ((history->conventions.is_of_run && operation_output(at).data) ||
+        text_equal(operation_output(at), text_of("\"" NAME_IGNORED "\"")))
       continue;
     first = first ? first : at;
     count++;
   }
   if (first)
-    warnings_add(warnings,
+    warnings_add(warnings, WARNING_UNCHECKED_ERRORS,
                  "index %" PRIu64
-                 ": a failed %s is checked only if its \"error\" is %s, so %zu %s not checked",
+                 ": a failed %s is checked only if its \"error\" is %s, so %zu %s not checked%s",
                  first->invoke_index, first->arguments->function.data,
                  model->entry->functions[model_function(model->entry, first->arguments->function)].errors[0],
-                 count, count == 1 ? "failure was" : "failures were");
+                 count, count == 1 ? "failure was" : "failures were",
+                 operation_output(first).data && has_word(" cas dequeue pop ", first->arguments->function) &&
+                         !history->conventions.is_of_library
+                     ? "; --error gives another error a meaning"
+                     : "");
 }
 
 static void add_failed_reads(const struct history *history, struct warnings *warnings) {
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
     if (at->outcome == OUTCOME_FAIL && spells_absence(operation_output(at)) &&
         has_word(" read get ", at->arguments->function)) {
-      warnings_add(warnings,
+      warnings_add(warnings, WARNING_UNCHECKED_ERRORS,
                    "index %" PRIu64 ": a %s that fails with %s is not checked; record it as ok with null",
                    at->invoke_index, at->arguments->function.data, operation_output(at).data);
       return;
@@ -46,7 +53,7 @@ void caveats_add_results(const struct history *history, const struct objects *ob
     const struct write_results *results = &objects->meaning.results[function];
     const char *name = function_forms[function].name.data;
     if (results->is_guessed && (results->meaning == RETURNS_IGNORED || objects->ineffective[function] > 0))
-      warnings_add(warnings,
+      warnings_add(warnings, WARNING_UNCHECKED_RESULTS,
                    "index %" PRIu64
                    ": %s returned %s, which was taken for %s and not checked; --returns %s=%s confirms that",
                    history->operations[results->example].invoke_index, name,
@@ -69,9 +76,9 @@ static void add_arguments(const struct history *history, const struct objects *o
     const struct operation *operation = &history->operations[call->operation];
     if (!text_equal(operation->arguments->function, form->name))
       continue;
-    warnings_add(warnings, "index %" PRIu64 ": %s takes no argument, so %s was not used%s",
-                 operation->invoke_index, form->name.data,
-                 excerpt_of(objects_json(objects, call->input.atom)).text,
+    warnings_add(warnings, WARNING_UNUSED_KEY,
+                 "index %" PRIu64 ": %s takes no argument, so %s was not used%s", operation->invoke_index,
+                 form->name.data, excerpt_of(objects_json(objects, call->input.atom)).text,
                  objects_key_count(objects) == 0 ? "; if it is a key, pass --keys in-values" : "");
     return;
   }
@@ -100,25 +107,13 @@ static void add_unobserved(const struct objects *objects, struct warnings *warni
       return;
   }
   if (has_write && has_read)
-    warnings_add(warnings, "every read returned null or an empty object, so the verdict says little");
+    warnings_add(warnings, WARNING_NOTHING_OBSERVED,
+                 "every read returned null or an empty object, so the verdict says little");
   else if (has_read)
-    warnings_add(warnings, "no write succeeded, so the verdict says little");
+    warnings_add(warnings, WARNING_NOTHING_OBSERVED, "no write succeeded, so the verdict says little");
   else if (has_write && !has_condition)
-    warnings_add(warnings,
+    warnings_add(warnings, WARNING_NOTHING_OBSERVED,
                  "no read succeeded and no result of a write was checked, so the verdict says little");
-}
-
-/* An empty dequeue is always legal in a queue that redelivers. */
-static void add_missing_drain(const struct history *history, const struct object_model *model,
-                              struct warnings *warnings) {
-  if (!model->entry->redelivers)
-    return;
-  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
-    if (at->outcome == OUTCOME_OK && model_function(model->entry, at->arguments->function) == model->drain)
-      return;
-  warnings_add(warnings, "no drain succeeded, so lost items were not looked for; %s",
-               history->conventions.is_of_run ? "only the verdict of the run covers them"
-                                              : "end the test with a drain");
 }
 
 /* A word such as :exhausted says that the items were not recorded. Anything else probably holds them. */
@@ -132,7 +127,7 @@ static void add_drains(const struct history *history, const struct objects *obje
     if (result.data &&
         (*result.data == '[' || (*result.data == '"' && isalpha((unsigned char)result.data[1]))))
       continue;
-    warnings_add(warnings,
+    warnings_add(warnings, WARNING_UNDELIVERED_ITEMS,
                  "index %" PRIu64 ": the drain returned no list, so it may have taken any items and no loss "
                  "before it can be found; record its items as a list",
                  drain->invoke_index);
@@ -152,10 +147,10 @@ static void add_for_store(const struct history *history, const struct objects *o
       was_read[*result.data == '"'] = true;
   }
   if (!history->conventions.is_of_run && was_put[0] != was_put[1] && was_read[was_put[0]])
-    warnings_add(warnings,
+    warnings_add(warnings, WARNING_TEXT_VALUES,
                  "the model key-value compares values as text, so 1 and \"1\" were taken to be equal");
   if (objects->call_count > 0 && objects_key_count(objects) == 0 && history->keys != KEYS_NONE)
-    warnings_add(warnings,
+    warnings_add(warnings, WARNING_UNUSED_KEY,
                  "no operation has a \"key\", so all were checked on one key; --keys none confirms that");
 }
 
@@ -164,8 +159,8 @@ static void add_unchecked(const struct history *history, const struct objects *o
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     const char *unchecked = objects->model->find_unchecked(call);
     if (unchecked) {
-      warnings_add(warnings, "index %" PRIu64 ": %s", history->operations[call->operation].invoke_index,
-                   unchecked);
+      warnings_add(warnings, WARNING_PARTIAL_CHECK, "index %" PRIu64 ": %s",
+                   history->operations[call->operation].invoke_index, unchecked);
       return;
     }
   }
@@ -195,10 +190,10 @@ static void add_for_level(struct consistency consistency, const struct objects *
                           struct warnings *warnings) {
   if (consistency.level == CONSISTENCY_WRITES && !has_checked_write(objects))
     warnings_add(
-        warnings,
+        warnings, WARNING_UNTESTED_LEVEL,
         "no write depends on the state, as a cas does, so any such history passes the level writes; stale:TIME checks the reads too");
   if (consistency_has_sessions(consistency) && !has_session(objects))
-    warnings_add(warnings,
+    warnings_add(warnings, WARNING_UNTESTED_LEVEL,
                  "no process has two operations on one key, so the order within processes was not tested");
 }
 
@@ -208,12 +203,13 @@ void caveats_add(const struct history *history, const struct objects *objects, s
   if (objects->has_failures)
     add_failures(history, objects->model, warnings);
   add_for_level(history->conventions.consistency, objects, warnings);
-  if (objects->has_failures)
+  if (objects->has_failures && history->conventions.is_of_library) /* Others get both readings. */
     add_failed_reads(history, warnings);
   caveats_add_results(history, objects, warnings);
-  if (history->conventions.consistency.level != CONSISTENCY_WRITES)
+  if (history->conventions.consistency.level != CONSISTENCY_WRITES &&
+      objects->model->entry->kind != OBJECT_IDS)
     add_unobserved(objects, warnings);
-  add_missing_drain(history, objects->model, warnings);
+  unseen_add_warnings(history, objects, warnings);
   if (history->keys != KEYS_NONE)
     add_arguments(history, objects, warnings);
   if (objects->model->drain != 0)
@@ -235,7 +231,7 @@ size_t caveats_add_omitted(const struct history *history, const struct objects *
     }
   }
   if (count > 0)
-    warnings_add(warnings,
+    warnings_add(warnings, WARNING_OMITTED_RENAMES,
                  "index %" PRIu64 ": this rename succeeded but counts as having had no effect (%" PRIu32
                  " in all), because a cache may have held one file under both names",
                  history->operations[first].invoke_index, count);

@@ -12,40 +12,27 @@ static uint64_t index_of(const struct doubted *doubted, const struct call *call)
 
 /* ---- Members ---- */
 
-static void extend_key(struct history *history, size_t position, struct text part) {
-  const struct text own = history->operations[position].arguments->key;
-  struct bytes key = {0};
-  if (own.data)
-    bytes_append_format(&key, "[%s,%s]", part.data, own.data);
-  else
-    bytes_append(&key, part.data, part.size);
-  history_change_arguments(history, position)->key = history_text(history, (const char *)key.data, key.size);
-  bytes_free(&key);
+static bool may_matter(const struct doubted *doubted, const struct member_candidate *candidate) {
+  const struct conventions *conventions = &doubted->history->conventions;
+  const enum verdict verdict = doubted->verdict;
+  switch (candidate->kind) {
+  case CANDIDATE_ERROR: /* More results cannot remove a violation. */
+    return verdict == VERDICT_VALID;
+  case CANDIDATE_NODE:
+    return verdict != VERDICT_UNKNOWN && conventions->consistency.level == CONSISTENCY_EVENTUAL;
+  case CANDIDATE_PROCESS:
+    return false;
+  default:
+    return !(candidate->kind == CANDIDATE_KEY && doubted->objects->meaning.keys_in_values) &&
+           (verdict == VERDICT_INVALID || (verdict == VERDICT_VALID && candidate->is_likely));
+  }
 }
 
 static void doubt_member(const struct history *history, const struct member_candidate *candidate,
                          struct doubt *doubt) {
-  struct history *other = doubt->other = history_copy(history);
+  doubt->other = history_with_candidate(history, candidate);
   doubt->is_better = candidate->is_likely || candidate->kind == CANDIDATE_UNRECORDED;
   doubt->has_doubts = candidate->kind == CANDIDATE_RESULT;
-  for (size_t i = 0; i < history->count; i++) {
-    const struct text value = candidate->values[i];
-    if (!value.data)
-      continue;
-    switch (candidate->kind) {
-    case CANDIDATE_KEY:
-      extend_key(other, i, value);
-      break;
-    case CANDIDATE_RESULT:
-      history_change_answer(other, i)->value =
-          spells_null(value) ? (struct text){0} : history_text(other, value.data, value.size);
-      break;
-    case CANDIDATE_UNRECORDED:
-      history_change_answer(other, i)->code = ANSWER_OTHER;
-      other->operations[i].outcome = OUTCOME_INFO;
-      break;
-    }
-  }
   error_set(&doubt->refusal, ERR_BAD_INPUT, "%s", candidate->refusal);
 }
 
@@ -363,7 +350,8 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   static doubt_finder *const of_invalid_numbers[] = {doubt_set, doubt_totals, doubt_conditional_puts, NULL};
   const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};
-  if (history->conventions.is_of_run || !objects->model->entry->functions || verdict == VERDICT_VACUOUS)
+  if (history->conventions.is_of_run || !objects->model->entry->functions ||
+      objects->model->entry->kind == OBJECT_IDS || verdict == VERDICT_VACUOUS)
     return false;
   const bool is_first = !doubts->has_begun;
   doubts->has_begun = true;
@@ -372,9 +360,7 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   while (doubts->candidate) {
     const struct member_candidate *candidate = doubts->candidate;
     doubts->candidate = candidate->next;
-    if (candidate->kind == CANDIDATE_KEY && objects->meaning.keys_in_values)
-      continue;
-    if (verdict == VERDICT_INVALID || (verdict == VERDICT_VALID && candidate->is_likely)) {
+    if (may_matter(&doubted, candidate)) {
       doubt_member(history, candidate, doubt);
       return true;
     }

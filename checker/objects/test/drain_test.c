@@ -250,7 +250,7 @@ Test(drain, a_result_that_is_no_list_gets_a_warning) {
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct history *history = parsed(cases[i]);
     struct check_result result = checked(history, (struct check_options){0});
-    const size_t says_little = i != 1;
+    const size_t says_little = i != 1 ? 2 : 0; /* Nothing was observed, and nothing delivered. */
     cr_expect(result.verdict == VERDICT_VALID && result.warnings.count == says_little + (i >= 2), "case %zu",
               i);
     check_result_free(&result);

@@ -208,7 +208,6 @@ Test(recognise, unsupported_workloads_are_named) {
       {DID("increment", "nil", "nil"), "counter, pass --function increment=incr"},
       {DID("read", "nil", "nil") DID("read", "{:x nil}", "{:x 1}"), "several registers"},
       {DID("append", "1", "nil") DID("read", "nil", "[1]"), "appends to lists"},
-      {DID("generate", "nil", "5"), "unique ids"},
       {DID("debit", "3", "3"),
        "no model has the function \"debit\"; the models are register (read, write, delete), "},
       {DID("push", "3", "3") DID("read", "nil", "3") DID("debit", "3", "3"),

@@ -45,18 +45,3 @@ Test(unobserved, a_valid_history_that_proves_little_gets_a_warning) {
     history_free(history);
   }
 }
-
-Test(unobserved, a_queue_that_redelivers_needs_a_drain) {
-#define DELIVERY                                                                                             \
-  "{:history 1 :model \"at-least-once-queue\"}\n" WRITE(1, "enqueue", "2", "ok")                             \
-      CALL(0, "dequeue", "nil", "ok", "2")
-  static const char *const lines[] = {DELIVERY CALL(0, "drain", "nil", "ok", "[]"), DELIVERY};
-  for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
-    struct history *history = parsed(lines[i]);
-    struct check_result result = checked(history, (struct check_options){0});
-    cr_expect_eq(result.verdict, VERDICT_VALID);
-    cr_expect_eq(result.warnings.count, i);
-    check_result_free(&result);
-    history_free(history);
-  }
-}

@@ -59,10 +59,9 @@ static bool is_default_master(const char *path) {
  * listed here, so a new flag is safe by default. */
 static bool is_harmless_flag(const struct flag *flag, const char *value) {
   static const char *const keywords[] = {
-      "workload",  "reads",       "nemesis", "fault-every", "availability",
-      "crashes",   "consistency", "link",    "journal",     "session-policy",
-      "fence",     "bug",         "name",    "leave-out",   "require",
-      "follow-up", NULL};
+      "workload",    "reads",     "nemesis", "fault-every",    "availability", "crashes",
+      "consistency", "link",      "journal", "session-policy", "fence",        "bug",
+      "name",        "leave-out", "require", "follow-up",      "allow",        NULL};
   static const char *const local_providers[] = {"auto", "netns", "host", NULL};
   if (flag->kind != FLAG_STRING && flag->kind != FLAG_LIST)
     return true;

@@ -43,7 +43,8 @@ struct item *ledger_item_named(struct losses *losses, struct object *object, str
 }
 
 struct item *ledger_item(struct losses *losses, struct object *object, struct text value) {
-  if (is_null(value) || (losses->key_value && is(value, "\"\"")))
+  if (is_null(value) || (losses->key_value && is(value, "\"\"")) ||
+      (losses->initial.data && canonical_equal(value, losses->initial)))
     value = text_of("null");
   bytes_clear(&losses->scratch);
   canonical_append(value, &losses->scratch);
@@ -71,13 +72,6 @@ json_t *ledger_parse(struct text text) {
   return value ? value : json_stringn(text.data, text.size);
 }
 
-struct text ledger_element(struct losses *losses, const json_t *list, size_t index) {
-  char *dumped = json_dumps(json_array_get(list, index), JSON_ENCODE_ANY | JSON_COMPACT);
-  const struct text element = history_text(losses->texts, dumped, dumped ? strlen(dumped) : 0);
-  free(dumped);
-  return element;
-}
-
 void ledger_add_example(struct losses *losses, enum finding finding, const struct object *object,
                         const struct item *item) {
   json_t *examples = json_object_get(losses->examples, finding_names[finding]);
@@ -87,6 +81,11 @@ void ledger_add_example(struct losses *losses, enum finding finding, const struc
   }
   if (json_array_size(examples) == EXAMPLES_MAX)
     return;
+  if (losses->marked_from != 0) { /* A number of jansson's can differ from its text. */
+    json_array_append_new(examples,
+                          json_pack("[ss%]", object->name, item->value.data, (size_t)item->value.size));
+    return;
+  }
   json_array_append_new(examples, item ? json_pack("{s:o?, s:o?}", "key", ledger_parse(text_of(object->name)),
                                                    "value", ledger_parse(item->value))
                                        : json_pack("{s:s}", "path", object->name));

@@ -79,13 +79,15 @@ struct slot {
 struct losses {
   const struct history *history;
   int64_t began_ns;
+  uint32_t
+      marked_from; /* If not 0, the final reads are the marked ones, and this is the start of the first. */
+  struct text initial; /* A value that stands for null, or absent */
   struct object *objects;
   size_t object_count, object_capacity;
   struct item *items;
   size_t item_count, item_capacity;
   struct hash_table object_slots, item_slots;
   struct bytes scratch;
-  struct history *texts; /* owns the elements of parsed lists */
   bool key_value, redelivers;
   uint64_t acknowledged, unknown_dequeues, lost_unacknowledged, lost_at_some_nodes, counts[FINDINGS];
   json_t *examples;
@@ -107,12 +109,14 @@ static inline void raise_to(uint32_t *moment, uint32_t other) {
 }
 
 static inline bool is_final(const struct losses *losses, const struct operation *operation) {
-  return operation->invoke_time_ns >= losses->began_ns;
+  return losses->marked_from != 0 ? operation->is_final : operation->invoke_time_ns >= losses->began_ns;
 }
 
 /* Returns true if the operation was acknowledged before the final read began. */
 static inline bool is_settled(const struct losses *losses, const struct operation *operation) {
-  return operation->outcome == OUTCOME_OK && operation->complete_time_ns < losses->began_ns;
+  return operation->outcome == OUTCOME_OK &&
+         (losses->marked_from != 0 ? end_of(operation) < losses->marked_from
+                                   : operation->complete_time_ns < losses->began_ns);
 }
 
 static inline bool is(struct text text, const char *word) {
@@ -142,7 +146,6 @@ void ledger_write(struct item *item, const struct operation *operation);
 /* ---- Findings ---- */
 
 json_t *ledger_parse(struct text text);
-struct text ledger_element(struct losses *losses, const json_t *list, size_t index);
 void ledger_add_example(struct losses *losses, enum finding finding, const struct object *object,
                         const struct item *item);
 /* Counts a finding and keeps it as an example. `item` is NULL for a path. */

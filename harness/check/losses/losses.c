@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "harness/check/losses/ledger.h"
+#include "histories/jscan.h"
 #include "histories/values/log_call.h"
 
 /* Counts the findings that apply to both sets and queues: unexpected and recovered elements. */
@@ -27,17 +28,15 @@ static bool acknowledged_before(const struct item *item, const struct operation 
 
 void losses_take_set_read(struct losses *losses, struct object *object, const struct operation *read,
                           struct text elements) {
-  json_t *list = is_null(elements) ? json_array() : ledger_parse(elements);
-  const bool is_list = json_is_array(list);
-  for (size_t i = 0; i < json_array_size(list); i++) {
-    struct item *item = ledger_item(losses, object, ledger_element(losses, list, i));
+  struct jscan list = is_null(elements) ? jscan_make("[]", 2) : jscan_make(elements.data, elements.size);
+  if (!jscan_begin_array(&list))
+    return;
+  for (struct text element; jscan_next_element(&list) && jscan_skip(&list, &element);) {
+    struct item *item = ledger_item(losses, object, element);
     item->repeated |= item->seen_at == start_of(read);
     item->seen_at = start_of(read);
     item->seen++;
   }
-  json_decref(list);
-  if (!is_list)
-    return;
   for (struct item *item = ledger_item_at(losses, object->first_item); item;
        item = ledger_item_at(losses, item->next))
     item->lost |= item->seen_at != start_of(read) && acknowledged_before(item, read);
@@ -188,11 +187,10 @@ static struct item *any_value(struct losses *losses, struct object *object) {
 }
 
 /* Returns the new value of a cas, whose argument is [expected, new]. */
-static struct text second_of(struct losses *losses, struct text pair) {
-  json_t *list = ledger_parse(pair);
-  const struct text second = ledger_element(losses, list, 1);
-  json_decref(list);
-  return second;
+static struct text second_of(struct text pair) {
+  struct text items[2] = {0};
+  jscan_items(pair, items, 2);
+  return items[1];
 }
 
 void losses_write_register(struct losses *losses, struct object *object, struct text value,
@@ -209,7 +207,7 @@ static void take_register_write(struct losses *losses, const struct operation *o
     return;
   struct object *object = ledger_object(losses, operation->arguments->key);
   const struct text value = operation_input(operation);
-  losses_write_register(losses, object, cas ? second_of(losses, value) : value, operation);
+  losses_write_register(losses, object, cas ? second_of(value) : value, operation);
   if ((losses->key_value || is(losses->history->model, "s3")) && !deletes)
     ledger_write(any_value(losses, object), operation);
 }
@@ -239,7 +237,7 @@ static void follow_session(struct losses *losses, struct hash_table *sessions,
   struct object *object = ledger_object(losses, operation->arguments->key);
   const struct text value = reads ? operation_output(operation) : operation_input(operation);
   losses_follow(losses, sessions, operation->process, object,
-                calls(operation, "cas") ? second_of(losses, value) : value, !reads);
+                calls(operation, "cas") ? second_of(value) : value, !reads);
 }
 
 static bool ignores_real_time(const struct losses *losses) {
@@ -274,7 +272,7 @@ static void take_register_read(struct losses *losses, const struct operation *op
   struct object *object = ledger_object(losses, operation->arguments->key);
   struct text value = operation_output(operation);
   if (is(losses->history->model, "versioned-key-value") && !is_null(value))
-    value = second_of(losses, value);
+    value = second_of(value);
   if (is(losses->history->model, "versioned-key-value") && spells_zero(value))
     value = text_of("null");
   const struct item *item;
@@ -321,7 +319,7 @@ static struct object *name_of(struct losses *losses, const struct operation *ope
 static void take_name_change(struct losses *losses, const struct operation *change) {
   struct text left = text_of("null");
   if (calls(change, "link") || calls(change, "replace"))
-    left = second_of(losses, operation_input(change));
+    left = second_of(operation_input(change));
   else if (calls(change, "create") || calls(change, "mkdir"))
     left = text_of(calls(change, "create") ? "\"\"" : "{}");
   ledger_write(ledger_item(losses, ledger_object(losses, change->arguments->key), left), change);
@@ -448,6 +446,7 @@ static bool count_model(struct losses *losses) {
   case MODEL_MUTEX:
   case MODEL_ETCD:
   case MODEL_BANK:
+  case MODEL_UNIQUE_IDS:
     break;
   case MODEL_COUNT:
     if (is(losses->history->model, "fs"))
@@ -456,13 +455,11 @@ static bool count_model(struct losses *losses) {
   return false;
 }
 
-json_t *losses_count(const struct history *history, int64_t final_read_began_ns) {
-  struct losses losses = {.history = history,
-                          .began_ns = final_read_began_ns > 0 ? final_read_began_ns : INT64_MAX,
-                          .key_value = is(history->model, "key-value"),
-                          .redelivers = is(history->model, "at-least-once-queue"),
-                          .texts = history_new(),
-                          .examples = json_object()};
+/* `losses` has the history, and says which reads are final. */
+static json_t *count_all(struct losses losses) {
+  losses.key_value = is(losses.history->model, "key-value");
+  losses.redelivers = is(losses.history->model, "at-least-once-queue");
+  losses.examples = json_object();
   const bool queue = count_model(&losses);
   json_t *result = json_pack("{s:I}", "acknowledged", (json_int_t)losses.acknowledged);
   for (enum finding finding = 0; finding < (queue ? FINDINGS : MISSING); finding++)
@@ -484,8 +481,17 @@ json_t *losses_count(const struct history *history, int64_t final_read_began_ns)
   hash_table_free(&losses.object_slots, sizeof(struct slot));
   hash_table_free(&losses.item_slots, sizeof(struct slot));
   bytes_free(&losses.scratch);
-  history_free(losses.texts);
   return result;
+}
+
+json_t *losses_count(const struct history *history, int64_t final_read_began_ns) {
+  return count_all((struct losses){history, final_read_began_ns > 0 ? final_read_began_ns : INT64_MAX});
+}
+
+json_t *losses_count_marked(const struct history *history, struct text initial) {
+  const struct operation *first = history_first_final(history);
+  assert(first);
+  return count_all((struct losses){history, .marked_from = start_of(first), .initial = initial});
 }
 
 int64_t losses_violations(const json_t *losses) {

@@ -20,6 +20,10 @@
  *
  * `final_read_began_ns` is on the history's clock; 0 means that there was no final read. */
 json_t *losses_count(const struct history *history, int64_t final_read_began_ns);
+/* Likewise for the reads that are marked as final, of which there is one. Registers may start at `initial`.
+ * An example is the pair of the JSON texts of its key and its value.
+ */
+json_t *losses_count_marked(const struct history *history, struct text initial);
 
 /* Returns the number of lost and unexpected items, each of which is a violation. Accepts NULL. */
 int64_t losses_violations(const json_t *losses);

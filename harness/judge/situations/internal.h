@@ -7,6 +7,7 @@
 struct census {
   const struct run_evidence *evidence;
   const struct settings *settings;
+  const struct checked *checked; /* Replaces those two for a recorded history */
   struct words required;
   const char *name, *description; /* Of the situation that is being counted */
   json_t *rows;
@@ -40,6 +41,10 @@ situation_counter count_operations, count_writes, count_exposed_writes, count_ch
 situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,
     count_restart_reads, count_follow_ups, count_disk_data, count_crash_places, count_compactions,
     count_torn_writes, count_torn_syncs, count_failed_sync_losses;
+
+/* recorded.c */
+situation_counter count_recorded_writes, count_recorded_reads, count_recorded_results,
+    count_recorded_final_read;
 
 /* admin.c */
 situation_counter count_upgrades, count_old_reads, count_mixed_writes, count_rejoins, count_spare_leads;

@@ -43,7 +43,7 @@ void count_exposed_writes(struct census *census) {
 void count_checked(struct census *census) {
   const struct strength *strength = census->evidence->strength;
   const int64_t minimum =
-      strength->writes_ok < 3 * census->settings->floor ? (strength->operations + 9) / 10 : 0;
+      outcomes_results_needed(strength->operations, strength->writes_ok, census->settings->floor);
   census_add(
       census, (struct situation_row){strength->checked, minimum, true},
       "only %s of %s operations had a result that can be checked, and only %s writes succeeded; " MORE_LOAD,

@@ -28,9 +28,10 @@ enum part { NO_PART, NODE_PART, FAULT_PART };
 /* The first essential row that is missed gives the headline of a vacuous run, so causes precede effects. */
 static const struct situation {
   const char *name, *description;
-  situation_counter *count;
+  situation_counter *count; /* NULL if only recorded histories have it */
   unsigned needs;
   enum part part;
+  situation_counter *count_recorded; /* NULL if a history alone does not show it */
 } situations[] = {
     {"operations", "successful operations", count_operations},
     {"failover", "changes of the leader during a fault", count_failovers, FAULTS | NODES, FAULT_PART},
@@ -43,10 +44,13 @@ static const struct situation {
      FAULTS},
     {"upgrade", "nodes that were upgraded, out of all", count_upgrades, FAULTS},
     {"shared-keys", "clients that may share a key", count_shared_keys, NODES},
-    {"writes", "successful writes", count_writes},
+    {"writes", "successful writes", count_writes, .count_recorded = count_recorded_writes},
+    {"reads", "reads with a result that can be checked", .count_recorded = count_recorded_reads},
     {"exposed-writes", "successful writes before the last heal", count_exposed_writes, FAULTS},
-    {"checked", "operations with a result that can be checked", count_checked},
-    {"final-read", "items that the final read covered", count_final_read},
+    {"checked", "operations with a result that can be checked", count_checked,
+     .count_recorded = count_recorded_results},
+    {"final-read", "items that the final read covered", count_final_read,
+     .count_recorded = count_recorded_final_read},
     {"file-data", "files that were read back", count_file_data, FILE_DATA},
     {"old-read", "reads after an upgrade of data from before it", count_old_reads, FAULTS | DATA},
     {"mixed-write", "mixes of builds under which a write succeeded, out of all", count_mixed_writes, FAULTS},
@@ -181,7 +185,7 @@ json_t *situations_count(const struct run_evidence *evidence) {
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
     census.name = at->name;
     census.description = at->description;
-    if (!obstacle_to(at, evidence->settings))
+    if (at->count && !obstacle_to(at, evidence->settings))
       at->count(&census);
     if (at->name)
       census_add_required(&census, at->name, "the run's faults and nodes gave it no chance");
@@ -190,10 +194,25 @@ json_t *situations_count(const struct run_evidence *evidence) {
   return census.rows;
 }
 
+void situations_judge_recorded(struct checked *checked) {
+  struct census census = {.checked = checked, .rows = json_array()};
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
+    census.name = at->name;
+    census.description = at->description;
+    if (at->count_recorded)
+      at->count_recorded(&census);
+  }
+  assert(!checked->situations);
+  checked->situations = census.rows;
+  const json_t *missed = situations_first_essential_miss(census.rows);
+  if (missed && checked->result.verdict == VERDICT_VALID)
+    checked_make_vacuous(&checked->result, document_string(missed, "reason", ""));
+}
+
 /* ---- Checking --require ---- */
 
 static bool is_row_of(const struct situation *situation, const char *name, const struct settings *settings) {
-  if (!situation->name || !situation_is_within(name, situation->name))
+  if (!situation->name || !situation->count || !situation_is_within(name, situation->name))
     return false;
   const char *colon = strchr(name + strlen(situation->name), ':');
   if (!colon)
@@ -212,7 +231,7 @@ static bool is_row_of(const struct situation *situation, const char *name, const
 void situations_add_names(const struct settings *settings, struct words *names) {
   words_add(names, "all");
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
-    if (at->name && !(settings && obstacle_to(at, settings)))
+    if (at->name && at->count && !(settings && obstacle_to(at, settings)))
       words_add(names, "%s", at->name);
 }
 

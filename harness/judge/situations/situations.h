@@ -6,11 +6,15 @@
 #ifndef ASSAY_HARNESS_JUDGE_SITUATIONS_SITUATIONS_H
 #define ASSAY_HARNESS_JUDGE_SITUATIONS_SITUATIONS_H
 
+#include "harness/check/checked.h"
 #include "harness/common/table.h"
 #include "harness/judge/verdict/verdict.h"
 
 /* Returns the member "situations" of result.json: a new array of the rows that apply to the run. */
 json_t *situations_count(const struct run_evidence *evidence);
+
+/* Sets the situations of a recorded history, and makes a pass vacuous if it misses an essential one. */
+void situations_judge_recorded(struct checked *checked);
 
 /* Returns ERR_BAD_INPUT if --require names a situation that is unknown, or that the settings rule out.
  * `shapes` has the names that the workloads add. */

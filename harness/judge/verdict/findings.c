@@ -224,9 +224,12 @@ bool judge_data(const struct run_evidence *evidence, struct judgement *judgement
   const struct timeline_data *data = &evidence->timeline->data;
   struct entry *entry =
       data->loss[0] ? add_violation(judgement, NULL, "Lost file data: %s.", data->loss) : NULL;
-  if (settings_writes_data(evidence->settings) && data->clients == evidence->settings->client_processes)
-    entry_say(entry ?: judgement_add(judgement, data->unread > 0 ? IS_CAVEAT : IS_HELD, NULL),
-              "Files with data: %s intact, %s lost, %s unread.", COUNT_TEXT(data->intact),
-              COUNT_TEXT(data->lost), COUNT_TEXT(data->unread));
+  if (!settings_writes_data(evidence->settings) || data->clients != evidence->settings->client_processes)
+    return false;
+  entry = entry_say(entry ?: judgement_add(judgement, data->unread > 0 ? IS_CAVEAT : IS_HELD, NULL),
+                    "Files with data: %s intact, %s lost, %s unread.", COUNT_TEXT(data->intact),
+                    COUNT_TEXT(data->lost), COUNT_TEXT(data->unread));
+  if (entry->status == IS_CAVEAT)
+    entry->warning = &warning_kinds[WARNING_FAILED_FINAL_READS];
   return false;
 }

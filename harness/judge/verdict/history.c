@@ -119,7 +119,8 @@ bool judge_probe(const struct run_evidence *evidence, struct judgement *judgemen
   struct probe_finding finding;
   for (size_t i = 0; probe_finding(evidence->timeline->probe, i, &finding); i++)
     if (finding.result == PROBE_WORKS)
-      add_caveat(judgement, finding.shape, "The probe found that %s.", finding.message);
+      add_caveat(judgement, finding.shape, "The probe found that %s.", finding.message)->warning =
+          strict_find_kind("probe-remark");
   return evidence->timeline->probe != NULL;
 }
 
@@ -164,6 +165,7 @@ bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement
         "Not checked: whether a client keeps its locks after an unknown outcome, so a server that forgets them in a crash can pass.");
   for (size_t i = 0; i < check->warnings.count; i++)
     if (consistency_is_invariant(level) || consistency_is_of_transactions(level))
-      add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i]);
+      add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i])
+          ->warning = &warning_kinds[check->warnings.codes[i]];
   return false;
 }

@@ -36,6 +36,7 @@ struct entry *judgement_add(struct judgement *judgement, enum entry_status statu
   struct entry *entry = &judgement->entries[judgement->count++];
   *entry = (struct entry){judgement->check, status, .text = xstrdup(""), .detail = xstrdup("")};
   snprintf(entry->class.text, sizeof entry->class.text, "%s", class ?: usual ?: "violation");
+  entry->warning = status == IS_CAVEAT ? strict_find_kind(entry->class.text) : NULL;
   return entry;
 }
 
@@ -44,6 +45,7 @@ void judgement_copy(struct judgement *judgement, const struct entry *entry) {
   struct entry *copy =
       entry_say(judgement_add(judgement, entry->status, entry->class.text), "%s", entry->text);
   entry_say(copy, "%s", entry->detail)->is_essential = entry->is_essential;
+  copy->warning = entry->warning;
 }
 
 void judgement_free(struct judgement *judgement) {
@@ -167,11 +169,13 @@ void judgement_conclude(struct judgement *judgement, json_t *result) {
   json_t *findings = json_array();
   FOR_EACH_ENTRY (entry, judgement)
     json_array_append_new(findings,
-                          json_pack("{s:s, s:s, s:o, s:o, s:o*, s:o*}", "check", check_names[entry->check],
-                                    "status", status_names[entry->status], "class",
+                          json_pack("{s:s, s:s, s:o, s:o, s:o*, s:o*, s:s*, s:o*}", "check",
+                                    check_names[entry->check], "status", status_names[entry->status], "class",
                                     document_text(entry->class.text), "text", document_text(entry->text),
                                     "detail", *entry->detail ? document_text(entry->detail) : NULL,
-                                    "essential", entry->is_essential ? json_true() : NULL));
+                                    "essential", entry->is_essential ? json_true() : NULL, "code",
+                                    entry->warning ? entry->warning->code : NULL, "weakens",
+                                    entry->warning ? json_boolean(entry->warning->weakens) : NULL));
   json_object_update_new(result,
                          json_pack("{s:s?, s:o, s:s?, s:o}", "verdict",
                                    verdict == RUN_FAILED ? NULL : run_class_names[verdict], "sentence",

@@ -3,6 +3,7 @@
 #ifndef ASSAY_HARNESS_JUDGE_VERDICT_JUDGEMENT_H
 #define ASSAY_HARNESS_JUDGE_VERDICT_JUDGEMENT_H
 
+#include "harness/settings/strict.h"
 #include "harness/store/result.h"
 
 #define SENTENCE_MAX 200 /* In bytes */
@@ -49,9 +50,10 @@ const char *class_message(const char *class);
 struct entry {
   enum check check;
   enum entry_status status;
-  bool is_essential;       /* The run is vacuous, because this was not exercised. */
-  struct class_name class; /* The same in all runs with this finding */
-  char *text, *detail;     /* One sentence, and further ones or "" */
+  bool is_essential;                  /* The run is vacuous, because this was not exercised. */
+  struct class_name class;            /* The same in all runs with this finding */
+  const struct warning_kind *warning; /* Of a caveat; NULL for other entries, and in some older results */
+  char *text, *detail;                /* One sentence, and further ones or "" */
 };
 
 struct judgement {

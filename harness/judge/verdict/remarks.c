@@ -42,7 +42,7 @@ char *result_remarks(const json_t *result, enum entry_status last, const char *i
         bytes_append_format(&lines, "%s (%.*s).\n", shown(entry->class.text),
                             (int)strlen(text) - (*text && text[strlen(text) - 1] == '.'), text);
       else
-        bytes_append_format(&lines, "%s\n", text);
+        bytes_append_format(&lines, "%s%s\n", text, entry->warning ? warning_label(entry->warning).text : "");
     }
   const bool is_cut = json_object_get(result, "findings") && judgement_sentence(&judgement).is_cut;
   if (last > IS_VIOLATED && (is_cut || *lead->detail))
@@ -71,6 +71,9 @@ bool caveats_add_up(json_t *total, const json_t *result) {
                                              status_names[entry->status], "text", document_text(entry->text),
                                              "seed", (json_int_t)document_integer(result, "seed", 0)));
     json_t *sum = situations_find(total, name);
+    if (entry->warning)
+      json_object_update_new(
+          sum, json_pack("{s:s, s:b}", "code", entry->warning->code, "weakens", entry->warning->weakens));
     document_set(sum, "runs", document_integer(sum, "runs", 0) + 1);
   }
   judgement_free(&judgement);
@@ -81,9 +84,11 @@ void caveats_print(FILE *out, const json_t *total) {
   const json_t *sum;
   size_t i;
   json_array_foreach(total, i, sum) {
-    fprintf(out, "%s%s in %s, such as seed %lld: %s\n", i == 0 ? "\n" : "",
+    const struct warning_kind *warning = strict_find_kind(document_string(sum, "code", ""));
+    fprintf(out, "%s%s in %s, such as seed %lld: %s%s\n", i == 0 ? "\n" : "",
             document_is(sum, "status", status_names[IS_CAVEAT]) ? "Caveat" : "Undecided",
             quantity_of(document_integer(sum, "runs", 0), "run").text,
-            (long long)document_integer(sum, "seed", 0), shown(document_string(sum, "text", "")));
+            (long long)document_integer(sum, "seed", 0), shown(document_string(sum, "text", "")),
+            warning ? warning_label(warning).text : "");
   }
 }

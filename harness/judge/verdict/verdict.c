@@ -136,6 +136,33 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
   return !evidence->outcome->refused && judge_situations(evidence, judgement);
 }
 
+/* A search does without the faults that are unavailable, and says so. A caveat without a code counts as
+ * weakening, so that a new one cannot slip through. */
+static bool judge_strictly(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct settings *settings = evidence->settings;
+  const size_t unavailable = json_object_size(json_object_get(evidence->result, "faults_unavailable"));
+  const struct entry *lead = judgement_lead(judgement);
+  if (!settings->strict.is_on || !lead || entry_verdict(lead) != RUN_VALID)
+    return false;
+  judgement->check = CHECK_SITUATIONS;
+  if (unavailable > 0 && settings->search_ns == 0)
+    add_caveat(judgement, "unavailable faults", "%s of --nemesis cannot be injected here; see assay doctor.",
+               quantity_of((int64_t)unavailable, "fault").text);
+  struct bytes codes = {0}, reason = {0};
+  FOR_EACH_ENTRY (entry, judgement) {
+    const struct warning_kind *kind = entry->warning ?: &warning_kinds[WARNING_PARTIAL_CHECK];
+    if (entry->status == IS_CAVEAT && strict_rejects(&settings->strict, kind))
+      strict_add_code(&codes, kind);
+  }
+  if (codes.size > 0) {
+    strict_append_reason(&reason, &codes);
+    add_gap(judgement, "strict", "%s.", (const char *)reason.data)->is_essential = true;
+  }
+  bytes_free(&codes);
+  bytes_free(&reason);
+  return false;
+}
+
 /* The first violation in this order gives the headline. A row may read the entries of earlier rows. */
 static const struct row {
   enum check check;
@@ -166,6 +193,7 @@ static const struct row {
     {CHECK_SITUATIONS, judge_coverage, "Every situation was exercised.", judge_situations},
     {CHECK_SITUATIONS, judge_clients, NULL, judge_clients},
     {CHECK_HISTORY, judge_pass},
+    {CHECK_HISTORY, judge_strictly},
 };
 
 /* Takes over what an older run has recorded for a check whose evidence it lacks. */

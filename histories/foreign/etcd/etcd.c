@@ -110,7 +110,7 @@ int etcd_translate(const char *name, const struct read_options *options, struct 
     obstacle = find_obstacle(&etcd);
   if (result == 0 && obstacle) {
     begin_calls(&etcd, foreign->parser, options);
-    warnings_add(&foreign->warnings, "%s: %s" ETCD_UNCHECKED, name, obstacle);
+    warnings_add(&foreign->warnings, WARNING_PARTIAL_CHECK, "%s: %s" ETCD_UNCHECKED, name, obstacle);
     result = add_all(&etcd, etcd_add_by_key, name, options->budget, foreign, error);
     if (result == 0)
       etcd_calls_add_absences(&etcd.calls);

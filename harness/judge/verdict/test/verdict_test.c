@@ -503,3 +503,20 @@ Test(verdict, a_violation_after_scattered_sectors_says_how_to_rule_them_out) {
   expect(fixture, "invalid", EXIT_INVALID, "with `keeps` 1");
   json_decref(event);
 }
+
+static struct fixture *strict_fixture(int64_t client_exits, const char *allowed) {
+  struct fixture *fixture = fixture_new();
+  fixture->settings.strict = (struct strictness){true, {{allowed}, allowed != NULL}};
+  fixture->settings.leave_out = (struct flag_list){{"list"}, 1}; /* This caveat does not weaken a pass. */
+  fixture->strength.client_exits = client_exits;
+  return fixture;
+}
+
+Test(verdict, strict_rejects_a_pass_with_a_weakening_caveat) {
+  expect(strict_fixture(0, NULL), "valid", EXIT_VALID, "[left-out]");
+  expect(strict_fixture(50, NULL), "vacuous", EXIT_UNKNOWN, "--allow client-exits accepts it");
+  expect(strict_fixture(50, "torn-end,client-exits"), "valid", EXIT_VALID, "[client-exits, weakens a pass]");
+  struct fixture *fixture = strict_fixture(50, NULL);
+  fixture->check.verdict = VERDICT_INVALID;
+  expect(fixture, "invalid", EXIT_INVALID, "Not linearizable");
+}

@@ -1,0 +1,155 @@
+#include "harness/check/outcomes.h"
+
+#include <stdlib.h>
+
+#include "harness/common/document.h"
+#include "harness/settings/settings.h"
+#include "histories/transaction.h"
+#include "histories/values/log_call.h"
+
+#define FUNCTIONS_SHOWN 20u
+
+/* What all operations of one function have in common. */
+struct function_slot {
+  uint64_t name;       /* The address of its interned name */
+  size_t position;     /* In `functions`, plus 1 */
+  bool is_control;     /* It neither reads nor writes, as a subscription to a log */
+  bool may_be_refused; /* A fail is one of its normal ends, with or without a known error. */
+  bool is_transaction;
+};
+
+struct counting {
+  struct outcomes outcomes;
+  struct hash_table slots;
+  struct transaction transaction;
+  enum model_family family;
+};
+
+static const struct function_slot *slot_of(struct counting *counting, const struct operation *operation) {
+  const struct arguments *arguments = operation->arguments;
+  const bool is_call = arguments->kind == OPERATION_CALL;
+  const char *name = is_call ? arguments->function.data : operation_name(arguments->kind);
+  struct function_slot *slot = hash_table_add(&counting->slots, sizeof *slot, (uint64_t)(uintptr_t)name);
+  struct outcomes *outcomes = &counting->outcomes;
+  if (slot->position != 0)
+    return slot;
+  const struct text text = is_call ? arguments->function : text_of(name);
+  const enum known_function known = function_named(text);
+  slot->is_transaction = counting->family == TRANSACTION_FAMILY;
+  slot->is_control =
+      known == FUNCTION_LAPSE || (counting->family == LOG_FAMILY && log_function_of(operation) > LOG_POLL);
+  slot->may_be_refused = slot->is_transaction || function_is_conditional(known) || known == FUNCTION_OTHER ||
+                         has_word(" dequeue pop ", text);
+  ARRAY_MAKE_ROOM(outcomes->functions, outcomes->count, outcomes->capacity);
+  outcomes->functions[outcomes->count++] = (struct function_outcomes){
+      text, .is_read = is_call ? function_answers(text) : !operation_is_mutation(arguments->kind)};
+  slot->position = outcomes->count;
+  return slot;
+}
+
+static void add_attempt(struct attempts *attempts, bool applies, bool succeeded) {
+  attempts->tried += applies;
+  attempts->succeeded += applies && succeeded;
+}
+
+static void count_operation(struct counting *counting, const struct operation *operation) {
+  struct outcomes *outcomes = &counting->outcomes;
+  const struct function_slot *slot = slot_of(counting, operation);
+  struct function_outcomes *function = &outcomes->functions[slot->position - 1];
+  const bool is_ok = operation->outcome == OUTCOME_OK,
+             has_result = is_ok || operation_observes_state(operation);
+  function->ok += is_ok && !operation->was_failure;
+  function->fail += operation->outcome == OUTCOME_FAIL || operation->was_failure;
+  function->info += operation->outcome == OUTCOME_INFO;
+  /* The client of a run says "unsupported" once for each function that the system lacks. */
+  if (slot->is_control ||
+      (!has_result && text_equal(operation_output(operation), text_of("\"unsupported\""))))
+    return;
+  function->tries++;
+  function->results += has_result;
+  const bool is_refusal = !has_result && slot->may_be_refused && operation->outcome == OUTCOME_FAIL;
+  outcomes->refusals += is_refusal;
+  if (has_result || is_refusal)
+    function->misses = 0;
+  else
+    function->misses += operation->complete_event != NO_EVENT;
+  bool reads = function->is_read, writes = !reads;
+  if (slot->is_transaction) {
+    const struct text steps = operation_input(operation).size > strlen("[]") ? operation_input(operation)
+                                                                             : operation_output(operation);
+    const size_t count =
+        transaction_parse(steps, false, &counting->transaction) ? 0 : counting->transaction.count;
+    reads = writes = false;
+    for (size_t i = 0; i < count; i++)
+      *(counting->transaction.steps[i].is_write ? &writes : &reads) = true;
+  }
+  add_attempt(&outcomes->all, true, has_result);
+  add_attempt(&outcomes->writes, writes, is_ok);
+  add_attempt(&outcomes->reads, reads, has_result);
+}
+
+struct outcomes outcomes_count(const struct history *history) {
+  struct counting counting = {.family = history_family(history)};
+  for (size_t i = 0; i < history->count; i++)
+    count_operation(&counting, &history->operations[i]);
+  hash_table_free(&counting.slots, sizeof(struct function_slot));
+  free(counting.transaction.steps);
+  return counting.outcomes;
+}
+
+int64_t outcomes_results_needed(int64_t operations, int64_t writes, int64_t floor) {
+  return writes < 3 * floor ? (operations + 9) / 10 : 0;
+}
+
+void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *warnings) {
+  const struct attempts all = outcomes->all;
+  if (all.succeeded < outcomes_results_needed(all.tried, outcomes->writes.succeeded, FLOOR_DEFAULT))
+    warnings_add(warnings, WARNING_FEW_RESULTS, "only %s of %s operations had a result that can be checked",
+                 COUNT_TEXT(all.succeeded), COUNT_TEXT(all.tried));
+  for (size_t i = 0; i < outcomes->count && i < FUNCTIONS_SHOWN; i++) {
+    const struct function_outcomes *function = &outcomes->functions[i];
+    const bool is_always_refused = !function->is_read && function->ok == 0 && function->tries >= MANY_TRIES;
+    if (function->tries > 0 && (function->results == 0 || is_always_refused))
+      warnings_add(warnings, WARNING_FAILING_FUNCTION, "%s never succeeded in %s",
+                   excerpt_of(function->name).text, quantity_of(function->tries, "call").text);
+    else if (function->misses >= MANY_TRIES)
+      warnings_add(warnings, WARNING_STOPPED_FUNCTION, "%s stopped working: its last %s calls had no result",
+                   excerpt_of(function->name).text, COUNT_TEXT(function->misses));
+  }
+}
+
+void outcomes_append(const struct outcomes *outcomes, struct bytes *text) {
+  for (size_t i = 0; i < outcomes->count && i < FUNCTIONS_SHOWN; i++) {
+    const struct function_outcomes *function = &outcomes->functions[i];
+    bytes_append_format(text, "%s%s %s ok, %s fail, %s info", i == 0 ? "Outcomes: " : "; ",
+                        excerpt_of(function->name).text, COUNT_TEXT(function->ok), COUNT_TEXT(function->fail),
+                        COUNT_TEXT(function->info));
+  }
+  if (outcomes->count > 0)
+    bytes_append_format(text,
+                        outcomes->count > FUNCTIONS_SHOWN ? "; --json has the other functions.\n" : ".\n");
+}
+
+static json_t *counts_json(const struct function_outcomes *counts) {
+  return json_pack("{s:I, s:I, s:I}", "ok", (json_int_t)counts->ok, "fail", (json_int_t)counts->fail, "info",
+                   (json_int_t)counts->info);
+}
+
+void outcomes_add_members(const struct outcomes *outcomes, json_t *object) {
+  struct function_outcomes total = {0};
+  json_t *functions = json_object();
+  for (const struct function_outcomes *at = outcomes->functions; at < outcomes->functions + outcomes->count;
+       at++) {
+    json_object_set_new(functions, as_utf8(at->name.data), counts_json(at));
+    total.ok += at->ok;
+    total.fail += at->fail;
+    total.info += at->info;
+  }
+  json_object_update_new(object, counts_json(&total));
+  json_object_set_new(object, "per_operation", functions);
+}
+
+void outcomes_free(struct outcomes *outcomes) {
+  free(outcomes->functions);
+  *outcomes = (struct outcomes){0};
+}

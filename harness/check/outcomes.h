@@ -1,0 +1,47 @@
+/* outcomes.h: counts how the operations of a recorded history ended, and warns if too few had a result. */
+#ifndef ASSAY_HARNESS_CHECK_OUTCOMES_H
+#define ASSAY_HARNESS_CHECK_OUTCOMES_H
+
+#include <jansson.h>
+
+#include "histories/histories.h"
+
+/* So many failures in a row are no accident. */
+#define MANY_TRIES 10
+
+struct function_outcomes {
+  struct text name;
+  int64_t ok, fail, info; /* As they were recorded */
+  int64_t results;        /* Those that were ok, or failed with an error that a model checks */
+  int64_t tries;          /* Those that are meant to have a result */
+  int64_t misses;         /* The tries without a result since the last one */
+  bool is_read;
+};
+
+struct attempts {
+  int64_t tried, succeeded;
+};
+
+struct outcomes {
+  struct function_outcomes *functions; /* In the order of their first use */
+  size_t count, capacity;
+  struct attempts all, writes, reads; /* A transaction may be both a write and a read. */
+  int64_t
+      refusals; /* Failures without a result that may be normal, as aborts and attempts at a held lock are */
+  struct attempts final_keys; /* The keys of the marked final reads (losses/marked.h) */
+};
+
+/* The names belong to `history`. */
+struct outcomes outcomes_count(const struct history *history);
+void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *warnings);
+
+/* Returns the results that a history needs if it is not to say little. `floor` is that of a run. */
+int64_t outcomes_results_needed(int64_t operations, int64_t writes, int64_t floor);
+
+/* Appends a line such as "Outcomes: read 7 ok, 2 fail, 0 info; write …", unless there is no operation. */
+void outcomes_append(const struct outcomes *outcomes, struct bytes *text);
+/* Adds the members "ok", "fail", "info" and "per_operation", as in the result of a run. */
+void outcomes_add_members(const struct outcomes *outcomes, json_t *object);
+void outcomes_free(struct outcomes *outcomes);
+
+#endif

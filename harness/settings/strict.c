@@ -1,0 +1,114 @@
+#include "harness/settings/strict.h"
+
+#include <stdlib.h>
+
+/* A run also has the warnings of its history, and shares some of their codes. */
+static const struct warning_kind caveat_kinds[] = {
+    {"client-exits", true},
+    {"corrupt-reads", true},
+    {"failed-calls", true},
+    {"idle-faults", false},
+    {"incomplete-probe", true},
+    {"isolated-writes", true},
+    {"late-writes", true},
+    {"left-out", false},
+    {"low-disk-space", false},
+    {"malformed-role", true},
+    {"missed-availability-bound", false},
+    {"no-final-read", true},
+    {"no-locks", true},
+    {"no-replace", true},
+    {"not-repeated", false},
+    {"panic-after-restart", false},
+    {"probe-remark", false},
+    {"repeated-requests", true},
+    {"scattered-sectors", false},
+    {"several-primaries", false},
+    {"shared-process", false},
+    {"silent-nodes", true},
+    {"tolerated-crash", false},
+    {"unavailable-faults", true},
+    {"unchecked-locks", true},
+    {"unchecked-reads", true},
+    {"unchecked-size", false},
+    {"uncompared-mounts", true},
+    {"unconfirmed-builds", true},
+    {"unconfirmed-failovers", true},
+    {"unconfirmed-faults", true},
+    {"unseen-sync", false},
+    {"wrong-listings", true},
+};
+
+#define KINDS (WARNING_CODES + ARRAY_SIZE(caveat_kinds))
+
+static const struct warning_kind *kind_at(size_t i) {
+  assert(i < KINDS);
+  return i < WARNING_CODES ? &warning_kinds[i] : &caveat_kinds[i - WARNING_CODES];
+}
+
+const struct warning_kind *strict_find_kind(const char *code) {
+  char name[64];
+  snprintf(name, sizeof name, "%.*s", (int)strcspn(code, ":"), code);
+  for (char *space; (space = strchr(name, ' '));)
+    *space = '-';
+  for (size_t i = 0; i < KINDS; i++)
+    if (strcmp(kind_at(i)->code, name) == 0)
+      return kind_at(i);
+  return NULL;
+}
+
+void strict_list_codes(struct words *codes) {
+  for (size_t i = 0; i < KINDS; i++)
+    words_add(codes, "%s", kind_at(i)->code);
+}
+
+static struct words allowed_codes(const struct strictness *strictness) {
+  struct words codes = {0};
+  for (size_t i = 0; i < strictness->allowed.count; i++) {
+    char *list = xstrdup(strictness->allowed.items[i]);
+    for (char *rest = list; rest;) {
+      const char *code = strsep(&rest, ",");
+      words_add(&codes, "%s", code + strspn(code, " "));
+    }
+    free(list);
+  }
+  return codes;
+}
+
+int strict_check_flags(const struct strictness *strictness, struct error *error) {
+  struct words codes = allowed_codes(strictness);
+  int status = 0;
+  for (size_t i = 0; i < codes.count && status == 0; i++)
+    if (!strict_find_kind(codes.items[i]) || strchr(codes.items[i], ':'))
+      status = error_set(
+          error, ERR_BAD_INPUT,
+          "--allow: no warning has the code '%.60s'; use the one in brackets after the warning (docs/reference/warnings.md)",
+          shown(codes.items[i]));
+  words_free(&codes);
+  return status;
+}
+
+bool strict_rejects(const struct strictness *strictness, const struct warning_kind *kind) {
+  struct words codes = allowed_codes(strictness);
+  bool rejects = strictness->is_on && kind->weakens;
+  for (size_t i = 0; i < codes.count; i++)
+    rejects &= strict_find_kind(codes.items[i]) != kind;
+  words_free(&codes);
+  return rejects;
+}
+
+void strict_add_code(struct bytes *codes, const struct warning_kind *kind) {
+  const size_t size = strlen(kind->code);
+  for (size_t at = 0; at < codes->size; at += strcspn((const char *)codes->data + at, ",") + 1)
+    if (strcspn((const char *)codes->data + at, ",") == size &&
+        memcmp(codes->data + at, kind->code, size) == 0)
+      return;
+  bytes_append_format(codes, "%s%s", codes->size > 0 ? "," : "", kind->code);
+}
+
+void strict_append_reason(struct bytes *text, const struct bytes *codes) {
+  assert(codes->size > 0);
+  bytes_append_format(text,
+                      "no violation was found, but --strict rejects a weakened pass; --allow %s accepts it",
+                      (const char *)codes->data);
+}
