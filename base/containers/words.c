@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/base.h"
 
@@ -26,4 +27,14 @@ void words_free(struct words *words) {
     free(words->items[i]);
   free((void *)words->items);
   *words = (struct words){0};
+}
+
+struct words words_of_lists(const char *const *lists) {
+  struct words words = {0};
+  for (; *lists; lists++)
+    for (const char *at = *lists, *last = at + strlen(at); at <= last; at += strcspn(at, ",") + 1) {
+      at += strspn(at, " ");
+      words_add(&words, "%.*s", (int)strcspn(at, ","), at);
+    }
+  return words;
 }

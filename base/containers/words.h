@@ -14,6 +14,8 @@ void words_add(struct words *words, const char *format, ...) __attribute__((form
 #define words_add_flag(words, flag, ...) (words_add(words, "%s", flag), words_add(words, __VA_ARGS__))
 /* Appends all strings of a NULL-terminated array. */
 void words_add_all(struct words *words, const char *const *more);
+/* Returns the items of comma-separated lists, without leading spaces. `lists` ends with NULL. */
+struct words words_of_lists(const char *const *lists);
 void words_free(struct words *words);
 
 #endif

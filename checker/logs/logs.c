@@ -257,7 +257,7 @@ static void add_warnings(const struct log_index *index, uint32_t missed, struct 
   if (index->unrecorded_polls > 0)
     warnings_add(&result->warnings, WARNING_UNREAD_WRITES,
                  "the file lacks the results of %" PRIu32
-                 " of the successful polls, as Maelstrom's do for the final ones",
+                 " of the successful polls, as Maelstrom's do for the final ones; its history.txt has them",
                  index->unrecorded_polls);
   if (index->has_subscriptions)
     warnings_add(&result->warnings, WARNING_PARTIAL_CHECK,

@@ -1,6 +1,7 @@
 #include "harness/check/outcomes.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "harness/common/document.h"
 #include "harness/settings/settings.h"
@@ -52,12 +53,20 @@ static void add_attempt(struct attempts *attempts, bool applies, bool succeeded)
   attempts->succeeded += applies && succeeded;
 }
 
+static bool says_unavailable(struct text error) {
+  static const char *const words[] = {"timeout", "timed", "unavailable", "connect", "leader"};
+  for (size_t i = 0; error.data && i < ARRAY_SIZE(words); i++)
+    if (strcasestr(error.data, words[i]))
+      return true;
+  return false;
+}
+
 static void count_operation(struct counting *counting, const struct operation *operation) {
   struct outcomes *outcomes = &counting->outcomes;
   const struct function_slot *slot = slot_of(counting, operation);
   struct function_outcomes *function = &outcomes->functions[slot->position - 1];
   const bool is_ok = operation->outcome == OUTCOME_OK,
-             has_result = is_ok || operation_observes_state(operation);
+             has_result = is_ok || operation->may_be_result || operation_observes_state(operation);
   function->ok += is_ok && !operation->was_failure;
   function->fail += operation->outcome == OUTCOME_FAIL || operation->was_failure;
   function->info += operation->outcome == OUTCOME_INFO;
@@ -67,12 +76,13 @@ static void count_operation(struct counting *counting, const struct operation *o
     return;
   function->tries++;
   function->results += has_result;
-  const bool is_refusal = !has_result && slot->may_be_refused && operation->outcome == OUTCOME_FAIL;
+  const bool is_refusal = !has_result && slot->may_be_refused && operation->outcome == OUTCOME_FAIL &&
+                          !says_unavailable(operation_output(operation));
+  const bool has_ended = operation->complete_event != NO_EVENT;
   outcomes->refusals += is_refusal;
-  if (has_result || is_refusal)
-    function->misses = 0;
-  else
-    function->misses += operation->complete_event != NO_EVENT;
+  function->refusals += is_refusal;
+  function->since_result = has_result ? 0 : function->since_result + has_ended;
+  function->misses = has_result || is_refusal ? 0 : function->misses + has_ended;
   bool reads = function->is_read, writes = !reads;
   if (slot->is_transaction) {
     const struct text steps = operation_input(operation).size > strlen("[]") ? operation_input(operation)
@@ -103,7 +113,9 @@ int64_t outcomes_results_needed(int64_t operations, int64_t writes, int64_t floo
 
 void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *warnings) {
   const struct attempts all = outcomes->all;
-  if (all.succeeded < outcomes_results_needed(all.tried, outcomes->writes.succeeded, FLOOR_DEFAULT))
+  const bool has_few =
+      all.succeeded < outcomes_results_needed(all.tried, outcomes->writes.succeeded, FLOOR_DEFAULT);
+  if (has_few)
     warnings_add(warnings, WARNING_FEW_RESULTS, "only %s of %s operations had a result that can be checked",
                  COUNT_TEXT(all.succeeded), COUNT_TEXT(all.tried));
   for (size_t i = 0; i < outcomes->count && i < FUNCTIONS_SHOWN; i++) {
@@ -112,9 +124,14 @@ void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *war
     if (function->tries > 0 && (function->results == 0 || is_always_refused))
       warnings_add(warnings, WARNING_FAILING_FUNCTION, "%s never succeeded in %s",
                    excerpt_of(function->name).text, quantity_of(function->tries, "call").text);
-    else if (function->misses >= MANY_TRIES)
+    else if (function->misses >= MANY_TRIES || function->since_result >= FLOOR_DEFAULT)
       warnings_add(warnings, WARNING_STOPPED_FUNCTION, "%s stopped working: its last %s calls had no result",
-                   excerpt_of(function->name).text, COUNT_TEXT(function->misses));
+                   excerpt_of(function->name).text, COUNT_TEXT(function->since_result));
+    else if (!has_few && function->results < FLOOR_DEFAULT &&
+             10 * function->results < function->tries - function->refusals)
+      warnings_add(
+          warnings, WARNING_FEW_RESULTS, "only %s of %s calls of %s had a result that can be checked",
+          COUNT_TEXT(function->results), COUNT_TEXT(function->tries), excerpt_of(function->name).text);
   }
 }
 

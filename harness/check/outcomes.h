@@ -11,10 +11,11 @@
 
 struct function_outcomes {
   struct text name;
-  int64_t ok, fail, info; /* As they were recorded */
-  int64_t results;        /* Those that were ok, or failed with an error that a model checks */
-  int64_t tries;          /* Those that are meant to have a result */
-  int64_t misses;         /* The tries without a result since the last one */
+  int64_t ok, fail, info;       /* As they were recorded */
+  int64_t results;              /* Those that were ok, or failed with an error that a model checks */
+  int64_t tries;                /* Those that are meant to have a result */
+  int64_t since_result, misses; /* The tries since the last result, and those since it or the last refusal */
+  int64_t refusals;
   bool is_read;
 };
 
@@ -38,7 +39,7 @@ void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *war
 /* Returns the results that a history needs if it is not to say little. `floor` is that of a run. */
 int64_t outcomes_results_needed(int64_t operations, int64_t writes, int64_t floor);
 
-/* Appends a line such as "Outcomes: read 7 ok, 2 fail, 0 info; write …", unless there is no operation. */
+/* Appends a line such as "Outcomes: read 7 ok, 2 fail, 0 info; write …", unless the history is empty. */
 void outcomes_append(const struct outcomes *outcomes, struct bytes *text);
 /* Adds the members "ok", "fail", "info" and "per_operation", as in the result of a run. */
 void outcomes_add_members(const struct outcomes *outcomes, json_t *object);

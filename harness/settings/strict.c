@@ -1,6 +1,6 @@
 #include "harness/settings/strict.h"
 
-#include <stdlib.h>
+#include <string.h>
 
 /* A run also has the warnings of its history, and shares some of their codes. */
 static const struct warning_kind caveat_kinds[] = {
@@ -62,21 +62,8 @@ void strict_list_codes(struct words *codes) {
     words_add(codes, "%s", kind_at(i)->code);
 }
 
-static struct words allowed_codes(const struct strictness *strictness) {
-  struct words codes = {0};
-  for (size_t i = 0; i < strictness->allowed.count; i++) {
-    char *list = xstrdup(strictness->allowed.items[i]);
-    for (char *rest = list; rest;) {
-      const char *code = strsep(&rest, ",");
-      words_add(&codes, "%s", code + strspn(code, " "));
-    }
-    free(list);
-  }
-  return codes;
-}
-
 int strict_check_flags(const struct strictness *strictness, struct error *error) {
-  struct words codes = allowed_codes(strictness);
+  struct words codes = words_of_lists(strictness->allowed.items);
   int status = 0;
   for (size_t i = 0; i < codes.count && status == 0; i++)
     if (!strict_find_kind(codes.items[i]) || strchr(codes.items[i], ':'))
@@ -89,7 +76,7 @@ int strict_check_flags(const struct strictness *strictness, struct error *error)
 }
 
 bool strict_rejects(const struct strictness *strictness, const struct warning_kind *kind) {
-  struct words codes = allowed_codes(strictness);
+  struct words codes = words_of_lists(strictness->allowed.items);
   bool rejects = strictness->is_on && kind->weakens;
   for (size_t i = 0; i < codes.count; i++)
     rejects &= strict_find_kind(codes.items[i]) != kind;

@@ -254,7 +254,7 @@ void errors_conclude(struct history *history, const struct name_map *errors) {
         operation->outcome == OUTCOME_OK ? (struct text){0} : operation_output(operation);
     const enum known_function function =
         error.data ? function_named(operation->arguments->function) : FUNCTION_OTHER;
-    if (!result_of(function, MEANS_ABSENT).data)
+    if (!error.data || !result_of(function, MEANS_ABSENT).data)
       continue;
     const size_t slot = error.number % ARRAY_SIZE(recent);
     if (error.number == 0 || recent[slot].number != error.number)

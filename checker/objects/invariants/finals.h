@@ -28,6 +28,9 @@ struct final_reads final_reads_make(const struct history *history);
 /* Makes `part` the current object. */
 void final_reads_find(struct final_reads *finals, const struct history *history,
                       const struct objects *objects, const struct object_calls *part);
+/* Returns true if a node or process has read the current object, but has no final read of it. */
+bool final_reads_omit_reader(const struct final_reads *finals, const struct history *history,
+                             const struct object_calls *part);
 void final_reads_free(struct final_reads *finals);
 
 #endif

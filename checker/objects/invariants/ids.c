@@ -23,6 +23,9 @@ struct part_verdict check_unique_ids(struct invariant_check *check, const struct
     const uint32_t id = part->calls[calls[i]].output.atom;
     uint32_t *first = key_table_place(&first_calls, id);
     has_id |= id != ATOM_NULL;
+    if (id == ATOM_NULL)
+      invariants_warn(check, WARNING_MISSING_VALUE, &part->calls[calls[i]],
+                      "this generate returned null, which counts as an id");
     if (*first == NONE) {
       *first = calls[i];
       continue;

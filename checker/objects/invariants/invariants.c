@@ -62,8 +62,11 @@ int invariants_decide(struct invariant_check *check, struct decision *decision, 
     const int rank = ranks[found.verdict] + (found.anomaly == ANOMALY_LOST_WRITE);
     check->counts.unread_keys +=
         found.verdict == VERDICT_VACUOUS && objects->model->entry->kind != OBJECT_IDS && has_write(part);
-    check->keys_without_final += invariants_level(check) == CONSISTENCY_EVENTUAL &&
-                                 found.verdict == VERDICT_VALID && check->finals.count == 0;
+    if (invariants_level(check) == CONSISTENCY_EVENTUAL && found.verdict == VERDICT_VALID) {
+      check->keys_without_final += check->finals.count == 0;
+      check->keys_with_omitted_reader += check->finals.count > 0 && !check->history->conventions.is_of_run &&
+                                         final_reads_omit_reader(&check->finals, check->history, part);
+    }
     if (rank > worst) {
       worst = rank;
       decision->verdict = found.verdict;

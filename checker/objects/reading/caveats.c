@@ -108,7 +108,7 @@ static void add_unobserved(const struct objects *objects, struct warnings *warni
   }
   if (has_write && has_read)
     warnings_add(warnings, WARNING_NOTHING_OBSERVED,
-                 "every read returned null or an empty object, so the verdict says little");
+                 "every read returned null, 0 or an empty object, so the verdict says little");
   else if (has_read)
     warnings_add(warnings, WARNING_NOTHING_OBSERVED, "no write succeeded, so the verdict says little");
   else if (has_write && !has_condition)

@@ -3,6 +3,20 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+/* Returns true if a read got no result, and it is the last read or follows all acknowledged writes. */
+static bool has_failed_last_read(const struct history *history) {
+  bool is_last = true, is_after_writes = true;
+  for (size_t i = history->count; i-- > 0 && (is_last || is_after_writes);) {
+    const struct operation *operation = &history->operations[i];
+    const bool is_read = function_answers(operation->arguments->function);
+    if (is_read && !operation->may_be_result && !operation_observes_state(operation))
+      return true;
+    is_last &= !is_read;
+    is_after_writes &= is_read || operation->outcome != OUTCOME_OK;
+  }
+  return false;
+}
+
 /* ---- Queues ---- */
 
 static bool has_drain(const struct history *history) {
@@ -17,7 +31,7 @@ static void add_undelivered(const struct history *history, const struct objects 
                             struct warnings *warnings) {
   const struct model_entry *model = objects->model->entry;
   const bool was_drained = has_drain(history);
-  if (!was_drained && !model->redelivers)
+  if (!was_drained && !model->redelivers && !(objects->has_failures && has_failed_last_read(history)))
     return;
   uint32_t *delivered_in = xcalloc(objects->atoms.count, sizeof *delivered_in); /* The last part, plus 1 */
   uint32_t acknowledged = 0, undelivered = 0, first = NO_OPERATION;
@@ -37,32 +51,19 @@ static void add_undelivered(const struct history *history, const struct objects 
     }
   }
   free(delivered_in);
+  const char *advice = "if the last reads found nothing, record them with the error \"empty\"";
+  if (was_drained)
+    advice = "only a last drain that lists its items, and dequeues with known outcomes, can prove that";
+  else if (model->redelivers)
+    advice = "end the test with a drain, or mark its last dequeues as final";
   if (undelivered > 0)
-    warnings_add(
-        warnings, WARNING_UNDELIVERED_ITEMS,
-        "index %" PRIu64 ": this item was never delivered (%" PRIu32 " of the %" PRIu32
-        " acknowledged ones), so it may be lost; %s",
-        history->operations[first].invoke_index, undelivered, acknowledged,
-        was_drained
-            ? "only a last drain that lists its items, and dequeues with known outcomes, can prove that"
-            : "end the test with a drain, or mark its last dequeues as final");
+    warnings_add(warnings, WARNING_UNDELIVERED_ITEMS,
+                 "index %" PRIu64 ": this item was never delivered (%" PRIu32 " of the %" PRIu32
+                 " acknowledged ones), so it may be lost; %s",
+                 history->operations[first].invoke_index, undelivered, acknowledged, advice);
 }
 
 /* ---- Sets and counters ---- */
-
-/* Returns true if a read got no result, and it is the last read or follows all acknowledged writes. */
-static bool has_failed_last_read(const struct history *history) {
-  bool is_last = true, is_after_writes = true;
-  for (size_t i = history->count; i-- > 0 && (is_last || is_after_writes);) {
-    const struct operation *operation = &history->operations[i];
-    const bool is_read = function_answers(operation->arguments->function);
-    if (is_read && operation->outcome != OUTCOME_OK)
-      return true;
-    is_last &= !is_read;
-    is_after_writes &= is_read || operation->outcome != OUTCOME_OK;
-  }
-  return false;
-}
 
 /* A load that reads all the time leaves its last few writes unread, which is not worth a warning. */
 static void add_unread(const struct history *history, const struct objects *objects,

@@ -19,14 +19,14 @@ void count_recorded_reads(struct census *census) {
                  "read");
 }
 
+/* A run's minimum gives only a warning here, because published histories with a right verdict miss it. */
 void count_recorded_results(struct census *census) {
   const struct outcomes *outcomes = &census->checked->outcomes;
   const struct attempts all = outcomes->all;
-  const int64_t expected = all.tried - outcomes->refusals,
-                minimum = outcomes_results_needed(expected, outcomes->writes.succeeded, FLOOR_DEFAULT);
-  census_add(census, (struct situation_row){all.succeeded, minimum, expected >= FLOOR_DEFAULT},
-             "only %s of %s operations had a result that can be checked", COUNT_TEXT(all.succeeded),
-             COUNT_TEXT(all.tried));
+  if (all.tried - outcomes->refusals >= FLOOR_DEFAULT)
+    census_add(census, (struct situation_row){all.succeeded, FLOOR_DEFAULT / 10, true},
+               "only %s of %s operations had a result that can be checked", COUNT_TEXT(all.succeeded),
+               COUNT_TEXT(all.tried));
 }
 
 void count_recorded_final_read(struct census *census) {

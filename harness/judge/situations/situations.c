@@ -126,19 +126,6 @@ static const char *obstacle_to(const struct situation *situation, const struct s
   return NULL;
 }
 
-static struct words required_names(const struct settings *settings) {
-  struct words names = {0};
-  for (size_t i = 0; i < settings->required.count; i++) {
-    char *list = xstrdup(settings->required.items[i]);
-    for (char *rest = list; rest;) {
-      const char *name = strsep(&rest, ",");
-      words_add(&names, "%s", name + strspn(name, " "));
-    }
-    free(list);
-  }
-  return names;
-}
-
 /* ---- Counting ---- */
 
 void census_add(struct census *census, struct situation_row row, const char *format, ...) {
@@ -181,7 +168,7 @@ json_t *situations_count(const struct run_evidence *evidence) {
   if (!evidence->statistics)
     return census.rows;
   assert(evidence->history && evidence->strength && evidence->traffic);
-  census.required = required_names(evidence->settings);
+  census.required = words_of_lists(evidence->settings->required.items);
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
     census.name = at->name;
     census.description = at->description;
@@ -274,7 +261,7 @@ static int check_name(const struct settings *settings, const struct words *shape
 
 int situations_check_required(const struct settings *settings, const struct words *shapes,
                               struct error *error) {
-  struct words names = required_names(settings);
+  struct words names = words_of_lists(settings->required.items);
   int status = 0;
   for (size_t i = 0; i < names.count && status == 0; i++)
     status = check_name(settings, shapes, names.items[i], error);

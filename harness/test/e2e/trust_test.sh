@@ -76,7 +76,16 @@ check 2 'no write succeeded'
 { repeat 100 op 0 write 2 info 2 && did 0 write 1 && op 1 read nil ok 1; } >h
 check 2 'only 2 of 102 operations'
 { did 0 acquire nil && repeat 100 op 1 acquire nil fail nil && did 0 release nil; } >h
+weakened stopped-function --allow few-results
+{ repeat 10 did 0 write 1 && repeat 20 op 1 read nil fail nil && op 1 read nil ok 1; } >h
 weakened few-results
+{ did 0 write 1 && did 0 cas '[1 2]' && op 1 read nil ok 2; } >register
+{ cat register && repeat 10 op 0 cas '[1 2]' fail '[1 2]'; } >h
+check 0 '' --strict
+{ cat register && repeat 10 op 0 cas '[1 2]' fail '[1 2]' ':error :connection-refused'; } >h
+weakened stopped-function
+{ cat register && did 0 delete nil && repeat 10 op 1 read nil fail nil ':error :not-found'; } >h
+check 0 '' --strict
 
 # ---- Final reads ----
 { did 0 txn '[[:append 1 0.1]]' && op 1 txn '[[:r 1 nil]]' ok '[[:r 1 [0.1]]]'; } >lists
@@ -105,6 +114,12 @@ refuted 'lost item' --model at-least-once-queue
 weakened undelivered-items --model at-least-once-queue
 { cat queue && op 2 drain nil info nil && op 1 drain nil ok '[]'; } >h
 weakened undelivered-items --model at-least-once-queue
+{ cat queue && op 1 dequeue nil fail nil; } >h
+weakened undelivered-items --model unordered-queue
+{ did 0 broadcast 1 && op 1 read nil ok '[]' && did 0 broadcast 2 && op 0 read nil ok '[1 2]'; } >h
+weakened unconfirmed-convergence
+op 1 read nil ok '[1 2]' >>h
+check 0 '' --strict
 { cat queue && op 1 dequeue nil ok 1; } >h
 check 0 '' --model at-least-once-queue --strict
 { did 0 add 1 && op 1 read nil ok '[1]' && did 0 add 2; } >h
