@@ -155,7 +155,7 @@ int history_isolation(const struct history *history, struct consistency *level, 
     return error_set(
         error, ERR_BAD_INPUT,
         "line %" PRIu32
-        ": the level %s needs processes that run one transaction at a time, but this one has no process or overlaps another of its process; record one process per connection",
+        ": the level %s needs processes that run one transaction at a time, but this one has no process or overlaps another of its process; record one process per connection, or name its member with --member NAME=process",
         history->sessionless_line, consistency_name(*level).text);
   return error_set(
       error, ERR_BAD_INPUT,

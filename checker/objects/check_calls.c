@@ -323,7 +323,7 @@ static int decide(struct calls_check *check, struct error *error) {
 }
 
 /* Returns ERR_BAD_INPUT unless all plausible readings have the same verdict. May replace `*check` with a
- * reading that explains a violation better. */
+ * reading that explains the verdict better. */
 static int resolve_doubts(struct calls_check **check, struct error *error) {
   struct doubts doubts = {.candidate = (*check)->history->candidates};
   const enum verdict verdict = (*check)->decision.verdict;
@@ -334,7 +334,7 @@ static int resolve_doubts(struct calls_check **check, struct error *error) {
     const bool is_possible = is_decided || !doubt.other || doubt.has_doubts;
     const bool agrees = is_decided && other->decision.verdict == verdict &&
                         (!doubt.has_doubts || resolve_doubts(&other, NULL) == 0);
-    if (is_possible && agrees && doubt.is_better && verdict == VERDICT_INVALID) {
+    if (is_possible && agrees && (verdict == VERDICT_INVALID ? doubt.is_better : doubt.has_better_warnings)) {
       check_free(*check);
       *check = other;
     } else {

@@ -255,9 +255,9 @@ static json_t *read_run_result(const char *path, struct warnings *warnings) {
   return result;
 }
 
-/* Judges what the checker leaves open in a valid history. A run waits before its final read only as long as
+/* Judges what the checker leaves open. A run waits before its final read only as long as
  * its own level needs. */
-static void judge_pass(struct checked *checked, const struct history_flags *flags) {
+static void judge_rest(struct checked *checked, const struct history_flags *flags) {
   const struct history *history = checked->history;
   struct check_result *result = &checked->result;
   checked->outcomes.final_keys =
@@ -303,8 +303,7 @@ int checked_read(const char *program, const char *path, const struct check_flags
     demand_answers(checked->history, &checked->result);
     checked->run = read_run_result(path, &checked->result.warnings);
     store_demand_whole(checked->run, checked->history, &checked->result);
-    if (checked->result.verdict == VERDICT_VALID)
-      judge_pass(checked, &flags->history);
+    judge_rest(checked, &flags->history);
     take_final_read(checked);
     warnings_add_all(&all, &checked->result.warnings, path);
   }

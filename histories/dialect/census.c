@@ -160,7 +160,7 @@ static void note_on_write(struct unused_member *member, struct history *history,
 
 void census_add_member(struct census *census, struct history *history, const struct census_line *line,
                        struct text name, struct text json) {
-  if (has_word(FINAL_MEMBERS, name) && has_word(" true 1 ", without_quotes(json)))
+  if (has_word(FINAL_MEMBERS, name) && has_word(" true 1 yes ", without_quotes(json)))
     history->operations[line->operation - history->operations].is_final = true;
   struct unused_member *member = spells_null(json) ? NULL : find_member(census, history, name);
   if (member && (member->names_process ? history->lacks_invocations && history->sessionless_line != 0

@@ -88,7 +88,7 @@ bool spells_acknowledgement(struct text json); /* A result without information, 
 bool spells_absence(struct text json);         /* A word such as "empty" or "not-found" */
 
 /* They mark a final read, or the assignment with which Jepsen begins that of a log. */
-#define FINAL_MEMBERS " final final? seek-to-beginning? "
+#define FINAL_MEMBERS " final final? is_final isfinal final_read seek-to-beginning? "
 
 bool is_nemesis(struct text process); /* A name that begins with "nemesis" */
 

@@ -45,7 +45,7 @@ static const struct {
                        " index seq sequence line opid requestid reqid trace traceid spanid uuid "
                        "host hostname server endpoint leader replica nodeid session attempt "
                        "attempts retries level logger msg message note comment debug meta metadata "
-                       "final phase term commit seektobeginning pollms rebalancelog "},
+                       "final isfinal finalread phase term commit seektobeginning pollms rebalancelog "},
 };
 
 const char *field_role_name(enum field_role role) {

@@ -13,12 +13,19 @@ struct final_reads final_reads_make(const struct history *history) {
   struct final_reads finals = {.are_marked = history->conventions.is_of_run,
                                .has_durations = history_is_timed(history) && !history->clock.defect &&
                                                 !clock_is_doubtful(&history->clock)};
-  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
-    if (at->is_final && function_answers(at->arguments->function)) {
-      finals.are_marked = true;
-      /* A run repeats such reads, and reports those that stay unanswered. */
-      finals.failed += at->outcome != OUTCOME_OK && !history->conventions.is_of_run;
-    }
+  struct key_table answered = {0}; /* By reader and object. Only the last try counts. */
+  for (size_t i = history->count; i-- > 0;) {
+    const struct operation *at = &history->operations[i];
+    if (!at->is_final || !function_answers(at->arguments->function))
+      continue;
+    finals.are_marked = true;
+    const struct text key = at->arguments->key.data ? at->arguments->key : operation_input(at);
+    uint32_t *later = key_table_place(&answered, checksum_fold(reader_of(history, at), key.data, key.size));
+    /* A run reports the reads that stay unanswered. */
+    finals.failed += *later == NONE && at->outcome != OUTCOME_OK && !history->conventions.is_of_run;
+    *later = 0;
+  }
+  key_table_free(&answered);
   struct key_table seen = {0};
   for (uint32_t i = finals.are_marked ? 0 : (uint32_t)history->count;
        i-- > 0 && function_answers(history->operations[i].arguments->function);) {

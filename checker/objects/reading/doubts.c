@@ -33,6 +33,7 @@ static void doubt_member(const struct history *history, const struct member_cand
   doubt->other = history_with_candidate(history, candidate);
   doubt->is_better = candidate->is_likely || candidate->kind == CANDIDATE_UNRECORDED;
   doubt->has_doubts = candidate->kind == CANDIDATE_RESULT;
+  doubt->has_better_warnings = candidate->kind == CANDIDATE_NODE;
   error_set(&doubt->refusal, ERR_BAD_INPUT, "%s", candidate->refusal);
 }
 
@@ -181,6 +182,35 @@ static bool doubt_unset(const struct doubted *doubted, struct doubt *doubt) {
                            &doubt->refusal);
   }
   return doubt->other != NULL;
+}
+
+/* A client of memcached returns true, false, or null if the key is absent. */
+static bool doubt_null_cas(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  const struct write_results *results = &objects->meaning.results[FUNCTION_CAS];
+  const struct call *end = objects->calls + objects->call_count, *example = NULL;
+  bool has_true = false;
+  if (!results->is_guessed || results->meaning != RETURNS_SUCCESS)
+    return false;
+  for (const struct call *call = objects->calls; call < end; call++)
+    has_true |= objects_function(objects, call) == FUNCTION_CAS &&
+                text_equal(objects_json(objects, call->output.atom), text_of("true"));
+  for (const struct call *call = objects->calls; has_true && call < end; call++) {
+    if (objects_function(objects, call) != FUNCTION_CAS || call->outcome != OUTCOME_OK ||
+        call->output.atom != ATOM_NULL)
+      continue;
+    example = example ?: call;
+    doubt->other = doubt->other ?: history_copy(doubted->history);
+    history_change_answer(doubt->other, call->operation)->value = text_of("false");
+  }
+  if (example)
+    error_set(
+        &doubt->refusal, ERR_BAD_INPUT,
+        "index %" PRIu64
+        ": cas returned null and not true, and the history is invalid if that is a success; record false if it failed, or pass --returns cas=success",
+        index_of(doubted, example));
+  doubt->is_better = true;
+  return example != NULL;
 }
 
 static bool doubt_unknown_write(const struct doubted *doubted, struct doubt *doubt) {
@@ -344,9 +374,9 @@ static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
 
 bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
                  enum verdict verdict, struct doubt *doubt) {
-  static doubt_finder *const of_invalid[] = {
-      doubt_keys_in_values, doubt_versions, doubt_empty,         doubt_shapes,
-      doubt_changed,        doubt_holders,  doubt_unknown_write, NULL};
+  static doubt_finder *const of_invalid[] = {doubt_keys_in_values, doubt_versions,      doubt_empty,
+                                             doubt_shapes,         doubt_changed,       doubt_null_cas,
+                                             doubt_holders,        doubt_unknown_write, NULL};
   static doubt_finder *const of_invalid_numbers[] = {doubt_set, doubt_totals, doubt_conditional_puts, NULL};
   const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};

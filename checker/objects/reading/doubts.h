@@ -18,9 +18,10 @@ struct doubted {
 struct doubt {
   /* The history in the other reading, which the caller frees. NULL if that reading cannot be checked. */
   struct history *other;
-  bool is_better;       /* True if the other reading gives the better explanation when both agree */
-  bool has_doubts;      /* True if the other reading must be decidable, and is doubted in turn */
-  struct error refusal; /* Says how to choose a reading */
+  bool is_better;           /* True if the other reading gives the better explanation when both agree */
+  bool has_better_warnings; /* The same for a pass */
+  bool has_doubts;          /* True if the other reading must be decidable, and is doubted in turn */
+  struct error refusal;     /* Says how to choose a reading */
 };
 
 /* Fills a zeroed `doubt`, or returns false if that kind of doubt does not apply. */

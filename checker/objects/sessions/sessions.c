@@ -26,7 +26,7 @@ int sessions_validate(const struct history *history, const struct objects *objec
     return error_set(
         error, ERR_BAD_INPUT,
         "line %" PRIu32
-        ": the level %s needs the order of each process, but this operation has no process, or overlaps another one of its process; record one process per connection",
+        ": the level %s needs the order of each process, but this operation has no process, or overlaps another one of its process; record one process per connection, or name its member with --member NAME=process",
         history->sessionless_line, level.text);
   for (const struct object_calls *part = objects->parts; part < objects->parts + objects->part_count; part++)
     for (uint32_t i = 0; objects->model->contents == CONTENTS_TEXT && i < part->count; i++) {

@@ -182,6 +182,19 @@ static bool append_unmet(const struct search *search, const json_t *situations, 
   return text->size > start;
 }
 
+static void append_rejected(const struct search *search, struct bytes *text) {
+  struct bytes codes = {0};
+  for (size_t i = 0; i < json_array_size(search->series.caveats); i++) {
+    const struct warning_kind *kind =
+        strict_find_kind(document_string(json_array_get(search->series.caveats, i), "code", ""));
+    if (kind && strict_rejects(&search->settings->strict, kind))
+      strict_add_code(&codes, kind);
+  }
+  if (codes.size > 0)
+    bytes_append_format(text, " --strict rejects runs with these caveats: %s.", (const char *)codes.data);
+  bytes_free(&codes);
+}
+
 /* Returns the verdict, or NULL for a failure, and appends its cause. A new finding overrides it. */
 static const char *decide(const struct search *search, const json_t *situations, struct bytes *text) {
   const struct series *series = &search->series;
@@ -212,6 +225,7 @@ static const char *decide(const struct search *search, const json_t *situations,
                         episode);
   else
     return append_unmet(search, situations, text) ? "vacuous" : "valid";
+  append_rejected(search, text);
   if (search->is_out_of_space ||
       (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done)))
     return NULL;

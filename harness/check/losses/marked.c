@@ -1,5 +1,6 @@
 #include "harness/check/losses/marked.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "harness/check/losses/losses.h"
@@ -16,7 +17,8 @@ struct plain_history {
     struct answer answer;
   } * calls; /* NULL if the view has the original operations */
   const struct model_entry *model;
-  bool is_countable; /* It has only calls that a run could send, so that losses.h understands it. */
+  const struct operation
+      *uncountable; /* The first call that a run could not send, and so losses.h does not know */
   struct transaction accesses;
 };
 
@@ -25,8 +27,8 @@ static bool is_countable(const struct meaning *meaning, const struct operation *
   const struct text name = operation->arguments->function;
   const enum known_function function = function_named(name);
   const enum returns returns = meaning->results[function].meaning;
-  return has_word(" read get exists write put delete cas add contains enqueue dequeue ", name) &&
-         !content->expected.data && returns != RETURNS_WRITTEN &&
+  return has_word(" read get exists write put delete cas add incr contains enqueue dequeue ", name) &&
+         !content->expected.data && (returns != RETURNS_WRITTEN || meaning->model->kind == OBJECT_COUNTER) &&
          (function != FUNCTION_CAS || returns != RETURNS_PREVIOUS) &&
          (meaning->model->kind != OBJECT_COUNTER || !content->input.data || *content->input.data != '-');
 }
@@ -46,15 +48,20 @@ static void make_plain_calls(struct plain_history *plain, struct text initial) {
     const int function = model_function(plain->model, operation->arguments->function);
     meaning_split(&meaning, operation, function < 0 ? NULL : &plain->model->functions[function], &content,
                   NULL);
-    plain->is_countable &= is_countable(&meaning, operation, &content);
+    if (!plain->uncountable && !is_countable(&meaning, operation, &content))
+      plain->uncountable = &original.operations[i];
     *call = (struct plain_call){operation_arguments(operation), operation_answer(operation)};
     call->arguments.key = content.key;
     call->arguments.value = content.input;
+    if (function_named(call->arguments.function) == FUNCTION_INCR) {
+      call->arguments.function = function_forms[FUNCTION_ADD].name;
+      call->arguments.value = spells_null(content.input) ? text_of("1") : content.input;
+    }
     const bool is_empty =
         original.conventions.empty.data && canonical_equal(content.output, original.conventions.empty);
     if (operation->outcome == OUTCOME_OK)
       call->answer.value = is_empty ? (struct text){0} : content.output;
-    if (meaning.results[function_named(call->arguments.function)].meaning == RETURNS_SUCCESS &&
+    if (meaning.results[function_named(operation->arguments->function)].meaning == RETURNS_SUCCESS &&
         has_word(" false 0 ", content.output))
       operation->outcome = OUTCOME_FAIL;
     operation->arguments = &call->arguments;
@@ -121,11 +128,13 @@ static struct attempts count_keys(struct plain_history *plain, struct warnings *
 
 /* ---- Losses ---- */
 
-/* The other levels find every loss themselves, or say how long a read may lag. */
+/* The other levels find every loss themselves. So does a run's bound on staleness, for which it has waited.
+ */
 static bool can_hide_loss(const struct plain_history *plain) {
   const struct consistency level = plain->view.conventions.consistency;
-  return plain->model->redelivers || (consistency_allows_stale_reads(level) &&
-                                      !consistency_is_invariant(level) && level.level != CONSISTENCY_STALE);
+  return plain->model->redelivers ||
+         (consistency_allows_stale_reads(level) && !consistency_is_invariant(level) &&
+          !(level.level == CONSISTENCY_STALE && plain->view.conventions.is_of_run));
 }
 
 /* Keeps the final reads of the key. An element needs only its own write, and a value all that the key held.
@@ -168,12 +177,13 @@ static void refute(struct plain_history *plain, const struct history *history, c
   result->counterexample->model = plain->view.model;
   result->counterexample->keys = plain->view.keys;
   result->counterexample->conventions.consistency = result->consistency;
+  const char *why = kind == OBJECT_COUNTER ? ", which is less than the acknowledged adds"
+                                           : ", which an acknowledged write had replaced";
   struct bytes text = {0};
   bytes_append_format(
       &text, "a final read%s%s %s %s%s (%s of %s acknowledged %s lost)", spells_null(key) ? "" : " of key ",
       spells_null(key) ? "" : excerpt_of(key).text, has_elements ? "lacks" : "returned",
-      excerpt_of(value).text, has_elements ? "" : ", which an acknowledged write had replaced",
-      COUNT_TEXT(document_integer(losses, "lost", 0)),
+      excerpt_of(value).text, has_elements ? "" : why, COUNT_TEXT(document_integer(losses, "lost", 0)),
       COUNT_TEXT(document_integer(losses, "acknowledged", 0)), has_elements ? "items" : "keys");
   bytes_append_format(
       &text,
@@ -185,40 +195,75 @@ static void refute(struct plain_history *plain, const struct history *history, c
   free(keep);
 }
 
-static void look_for_loss(struct plain_history *plain, const struct history *history, struct text initial,
-                          struct check_result *result) {
-  const bool hides_initial =
-      !spells_null(initial) && (*initial.data == '{' || plain->model->kind == OBJECT_COUNTER);
-  if (!plain->is_countable || hides_initial) {
-    if (!plain->model->redelivers) /* Its check looks at drains, and warns of undelivered items. */
-      warnings_add(
-          &result->warnings, WARNING_PARTIAL_CHECK,
-          "with these functions, results or initial values, the final reads count as ordinary ones, so this level may hide a loss");
-    return;
+/* Returns NULL if the losses cannot be counted. */
+static json_t *count_losses(const struct plain_history *plain, struct text initial,
+                            struct warnings *warnings) {
+  static const char consequence[] = "the final reads count as ordinary ones, and this level may hide a loss";
+  const struct operation *call = plain->uncountable;
+  if (call && !plain->model->redelivers) /* Its check looks at drains, and warns of undelivered items. */
+    warnings_add(warnings, WARNING_PARTIAL_CHECK, "index %" PRIu64 ": a run has no such %s, so %s",
+                 call->invoke_index, excerpt_of(call->arguments->function).text, consequence);
+  if (call)
+    return NULL;
+  if (!spells_zero(initial) && (*initial.data == '{' || plain->model->kind == OBJECT_COUNTER)) {
+    warnings_add(warnings, WARNING_PARTIAL_CHECK, "with this initial value, %s", consequence);
+    return NULL;
   }
   const bool has_values = plain->model->is_register || plain->model == &model_table[MODEL_RW_REGISTER];
-  json_t *losses = losses_count_marked(&plain->view, has_values ? initial : (struct text){0});
-  if (document_integer(losses, "lost", 0) > 0) {
+  return losses_count_marked(&plain->view, has_values ? initial : (struct text){0});
+}
+
+static void judge_pass(struct plain_history *plain, const struct history *history, struct text initial,
+                       struct check_result *result) {
+  json_t *losses = count_losses(plain, initial, &result->warnings);
+  const int64_t lost = document_integer(losses, "lost", 0);
+  if (lost > 0 && result->consistency.level == CONSISTENCY_STALE) {
+    warnings_add(&result->warnings, WARNING_MISSED_WRITES,
+                 "the final reads lack %s, but began within the bound; wait longer before them",
+                 quantity_of(lost, "acknowledged item").text);
+  } else if (lost > 0) {
     refute(plain, history, losses, result);
     history_rewrite_header(result->counterexample, initial);
   }
   json_decref(losses);
 }
 
+/* Withdraws the other levels if even the weakest has a loss. */
+static void judge_other_levels(struct plain_history *plain, struct text initial,
+                               struct check_result *result) {
+  struct warnings unused = {0};
+  plain->view.conventions.consistency = plain->model->family == TRANSACTION_FAMILY
+                                            ? consistency_at_rank(0)
+                                            : (struct consistency){CONSISTENCY_SEQUENTIAL};
+  json_t *losses = count_losses(plain, initial, &unused);
+  if (document_integer(losses, "lost", 0) > 0) {
+    losses_correct_levels(losses, result);
+    check_result_set_findings(result, "A final read lacks acknowledged data. " NO_LEVEL_FOR_LOSS);
+  }
+  json_decref(losses);
+  warnings_free(&unused);
+}
+
 struct attempts marked_reads_judge(const struct history *history, struct text initial, bool has_waited,
                                    struct check_result *result) {
-  struct plain_history plain = {*history, .model = model_traits(text_of(result->model)),
-                                .is_countable = true};
-  assert(result->verdict == VERDICT_VALID);
-  if (!plain.model->functions || plain.model->family == LOG_FAMILY || !history_first_final(history))
-    return (struct attempts){0};
+  struct plain_history plain = {*history, .model = model_traits(text_of(result->model))};
+  const bool is_valid = result->verdict == VERDICT_VALID,
+             names_levels = result->verdict == VERDICT_INVALID && result->weaker.findings &&
+                            !consistency_is_invariant(result->consistency) && !history->conventions.is_of_run;
+  struct attempts keys = {0};
+  if (!(is_valid || names_levels) || !plain.model->functions || plain.model->family == LOG_FAMILY ||
+      !history_first_final(history))
+    return keys;
   plain.view.model = text_of(plain.model->name);
   plain.view.conventions.consistency = result->consistency;
   if (plain.model->family == OBJECT_FAMILY && !history->conventions.is_of_run)
     make_plain_calls(&plain, initial);
-  const struct attempts keys = count_keys(&plain, &result->warnings);
+  if (is_valid)
+    keys = count_keys(&plain, &result->warnings);
+  else
+    judge_other_levels(&plain, initial, result);
   if (has_waited && keys.succeeded > 0 && can_hide_loss(&plain))
-    look_for_loss(&plain, history, initial, result);
+    judge_pass(&plain, history, initial, result);
   if (plain.calls)
     free(plain.view.operations);
   free(plain.calls);

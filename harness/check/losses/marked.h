@@ -6,8 +6,9 @@
 #include "checker/checker.h"
 #include "harness/check/outcomes.h"
 
-/* Returns how many keys the marked reads tried and read. `result` is valid, and may get a warning. With
- * `has_waited`, it becomes invalid if they lack acknowledged data. `initial` is JSON or absent. */
+/* For a valid `result`, returns how many keys the marked reads tried and read, and may add a warning. With
+ * `has_waited`, it becomes invalid if they lack acknowledged data. An invalid result then names no weaker
+ * level. `initial` is JSON or absent. */
 struct attempts marked_reads_judge(const struct history *history, struct text initial, bool has_waited,
                                    struct check_result *result);
 

@@ -140,14 +140,18 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
  * weakening, so that a new one cannot slip through. */
 static bool judge_strictly(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct settings *settings = evidence->settings;
-  const size_t unavailable = json_object_size(json_object_get(evidence->result, "faults_unavailable"));
+  json_t *unavailable = json_object_get(evidence->result, "faults_unavailable");
+  void *first = json_object_iter(unavailable);
   const struct entry *lead = judgement_lead(judgement);
   if (!settings->strict.is_on || !lead || entry_verdict(lead) != RUN_VALID)
     return false;
   judgement->check = CHECK_SITUATIONS;
-  if (unavailable > 0 && settings->search_ns == 0)
-    add_caveat(judgement, "unavailable faults", "%s of --nemesis cannot be injected here; see assay doctor.",
-               quantity_of((int64_t)unavailable, "fault").text);
+  if (first && settings->search_ns == 0)
+    entry_say(add_caveat(judgement, "unavailable faults",
+                         "The default faults include %s, which cannot be injected: %s.",
+                         json_object_iter_key(first),
+                         json_string_value(json_object_iter_value(first)) ?: "?"),
+              "Choose the faults with --nemesis or the key `faults`.");
   struct bytes codes = {0}, reason = {0};
   FOR_EACH_ENTRY (entry, judgement) {
     const struct warning_kind *kind = entry->warning ?: &warning_kinds[WARNING_PARTIAL_CHECK];

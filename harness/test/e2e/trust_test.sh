@@ -50,6 +50,11 @@ check 0 '' --member server=ignored
 printf '%s\n' f,value,host,call,return add,2,a,1,2 read,0,10.0.0.2,3,4 read,2,10.0.0.1,5,6 >h
 check 3 'host=node' --model g-counter
 check 1 '' --model g-counter --member host=node
+{ did 0 broadcast 1 && op 0 read nil fail nil ':host "b"' && op 0 read nil ok '[1]' ':host "a"'; } >h
+weakened failed-final-reads
+{ did 0 write 1 && op 0 cas '[1 2]' ok true && op 0 cas '[1 3]' ok nil && op 0 read nil ok 2; } >h
+check 3 'cas returned null and not true'
+check 1 '' --returns cas=success
 sessions() { printf '{"client_id":"%s","type":"ok","value":[%s]}\n' a '["w",0,1]' b '["r",0,1]' "$1" '["r",0,null]' >h; }
 sessions a
 check 3 'client_id=process'
@@ -101,6 +106,13 @@ weakened unread-writes
 { did 0 write '[:k 1]' && did 0 write '[:k 2]' && op 1 read '[:k nil]' ok '[:k 1]' "$final"; } >h
 refuted 'returned 1, which an acknowledged write had replaced' --consistency sequential
 refuted 'lost write' --consistency writes
+{ did 0 incr nil && op 1 read nil ok 0 "$final"; } >h
+refuted 'lost write' --consistency writes
+check 1 'Not linearizable. A final read lacks acknowledged data'
+printf '%s\n' f,value,is_final,call,return write,1,no,1,2 read,,yes,3,4 >h
+weakened missed-writes --consistency stale:1s --time-unit ms --allow untested-level,nothing-observed
+{ did 0 add 1 && op 1 read nil fail nil "$final" && op 1 read nil ok '[1]' "$final"; } >h
+check 0 '' --consistency eventual --strict
 { did 0 write 1 && did 1 write 2 && op 2 read nil ok 1 "$final"; } >h
 check 0 '' --consistency sequential
 { did 0 write 1 && op 2 read nil ok 0 "$final"; } >h
