@@ -255,6 +255,10 @@ static json_t *read_run_result(const char *path, struct warnings *warnings) {
   return result;
 }
 
+static const struct model_entry *model_of(const struct checked *checked) {
+  return model_traits(checked->result.model ? text_of(checked->result.model) : checked->history->model);
+}
+
 /* Judges what the checker leaves open. A run waits before its final read only as long as
  * its own level needs. */
 static void judge_rest(struct checked *checked, const struct history_flags *flags) {
@@ -265,7 +269,7 @@ static void judge_rest(struct checked *checked, const struct history_flags *flag
                          !history->conventions.is_of_run || !flags->consistency, result);
   if (result->verdict != VERDICT_VALID)
     return;
-  if (history_family(history) != FILE_SYSTEM_FAMILY)
+  if (model_of(checked)->family != FILE_SYSTEM_FAMILY)
     outcomes_add_warnings(&checked->outcomes, &result->warnings);
   if (result_has_verdict(checked->run) && result_verdict(checked->run) != RUN_VALID)
     warnings_add(&result->warnings, WARNING_RUN_NOT_VALID,
@@ -299,7 +303,7 @@ int checked_read(const char *program, const char *path, const struct check_flags
   warnings_add_all(&all, &checked->history->warnings, NULL);
   status = decide(checked, &flags->history, &options, error);
   if (status == 0) {
-    checked->outcomes = outcomes_count(checked->history);
+    checked->outcomes = outcomes_count(checked->history, model_of(checked));
     demand_answers(checked->history, &checked->result);
     checked->run = read_run_result(path, &checked->result.warnings);
     store_demand_whole(checked->run, checked->history, &checked->result);

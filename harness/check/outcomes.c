@@ -17,13 +17,14 @@ struct function_slot {
   bool is_control;     /* It neither reads nor writes, as a subscription to a log */
   bool may_be_refused; /* A fail is one of its normal ends, with or without a known error. */
   bool is_transaction;
+  const struct function *known; /* In the model, or NULL */
 };
 
 struct counting {
   struct outcomes outcomes;
   struct hash_table slots;
   struct transaction transaction;
-  enum model_family family;
+  const struct model_entry *model;
 };
 
 static const struct function_slot *slot_of(struct counting *counting, const struct operation *operation) {
@@ -36,9 +37,11 @@ static const struct function_slot *slot_of(struct counting *counting, const stru
     return slot;
   const struct text text = is_call ? arguments->function : text_of(name);
   const enum known_function known = function_named(text);
-  slot->is_transaction = counting->family == TRANSACTION_FAMILY;
-  slot->is_control =
-      known == FUNCTION_LAPSE || (counting->family == LOG_FAMILY && log_function_of(operation) > LOG_POLL);
+  const int index = model_function(counting->model, text);
+  slot->known = index < 0 ? NULL : &counting->model->functions[index];
+  slot->is_transaction = counting->model->family == TRANSACTION_FAMILY;
+  slot->is_control = known == FUNCTION_LAPSE ||
+                     (counting->model->family == LOG_FAMILY && log_function_of(operation) > LOG_POLL);
   slot->may_be_refused = slot->is_transaction || function_is_conditional(known) || known == FUNCTION_OTHER ||
                          has_word(" dequeue pop ", text);
   ARRAY_MAKE_ROOM(outcomes->functions, outcomes->count, outcomes->capacity);
@@ -51,6 +54,12 @@ static const struct function_slot *slot_of(struct counting *counting, const stru
 static void add_attempt(struct attempts *attempts, bool applies, bool succeeded) {
   attempts->tried += applies;
   attempts->succeeded += applies && succeeded;
+}
+
+static bool is_checked_failure(const struct function_slot *slot, const struct operation *operation) {
+  return operation->outcome == OUTCOME_FAIL &&
+         (slot->known ? function_error(slot->known, operation_output(operation)) >= 0
+                      : operation_observes_state(operation));
 }
 
 static bool says_unavailable(struct text error) {
@@ -66,7 +75,7 @@ static void count_operation(struct counting *counting, const struct operation *o
   const struct function_slot *slot = slot_of(counting, operation);
   struct function_outcomes *function = &outcomes->functions[slot->position - 1];
   const bool is_ok = operation->outcome == OUTCOME_OK,
-             has_result = is_ok || operation->may_be_result || operation_observes_state(operation);
+             has_result = is_ok || operation->may_be_result || is_checked_failure(slot, operation);
   function->ok += is_ok && !operation->was_failure;
   function->fail += operation->outcome == OUTCOME_FAIL || operation->was_failure;
   function->info += operation->outcome == OUTCOME_INFO;
@@ -98,8 +107,8 @@ static void count_operation(struct counting *counting, const struct operation *o
   add_attempt(&outcomes->reads, reads, has_result);
 }
 
-struct outcomes outcomes_count(const struct history *history) {
-  struct counting counting = {.family = history_family(history)};
+struct outcomes outcomes_count(const struct history *history, const struct model_entry *model) {
+  struct counting counting = {.model = model};
   for (size_t i = 0; i < history->count; i++)
     count_operation(&counting, &history->operations[i]);
   hash_table_free(&counting.slots, sizeof(struct function_slot));

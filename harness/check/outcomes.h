@@ -33,7 +33,7 @@ struct outcomes {
 };
 
 /* The names belong to `history`. */
-struct outcomes outcomes_count(const struct history *history);
+struct outcomes outcomes_count(const struct history *history, const struct model_entry *model);
 void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *warnings);
 
 /* Returns the results that a history needs if it is not to say little. `floor` is that of a run. */

@@ -26,7 +26,7 @@ struct unused_member {
   size_t invocations;      /* Number of invocations that have it */
   uint64_t condition_line; /* A write other than a cas that has it as an expected value */
   struct bytes keys;       /* Array of struct text: its value for each invocation */
-  bool names_node, names_process; /* By its name */
+  bool names_node, names_process, marks_final; /* By its name */
   struct bytes places; /* The same for the reads if it may name a node, or for all if it may name a process */
   struct bytes results; /* The same for the completions of writes, if its name suggests a value */
 };
@@ -77,6 +77,9 @@ static struct text *column_keep(const struct bytes *column, struct history *hist
 void census_add_line(struct census *census, struct history *history, const struct census_line *line) {
   const struct operation *operation = line->operation;
   if (line->is_invocation) {
+    const char initial = *operation->arguments->function.data;
+    census->has_add |= (initial == 'a' || initial == 'b' || initial == 'i') &&
+                       has_word(" add broadcast incr ", operation->arguments->function);
     const struct bare_invocation bare = {(size_t)(operation - history->operations), line->number};
     if (!line->has_value && function_forms[function_of(operation)].takes_value)
       bytes_append(&census->bare_invocations, &bare, sizeof bare);
@@ -112,6 +115,7 @@ static struct unused_member *find_member(struct census *census, struct history *
   census->members[census->member_count] =
       (struct unused_member){.name = history_copy_text(history, name.data, name.size),
                              .role = role,
+                             .marks_final = has_word(FINAL_MEMBERS, name),
                              .names_node = field_may_name_node(name),
                              .names_process = field_may_name_process(name)};
   return &census->members[census->member_count++];
@@ -158,14 +162,24 @@ static void note_on_write(struct unused_member *member, struct history *history,
     column_set(&member->results, history, operation, history_text(history, json.data, json.size));
 }
 
+/* Nodes matter only for the reads of a set or a counter, at the level eventual. */
+static bool may_be_place(const struct census *census, const struct history *history,
+                         const struct unused_member *member, const struct operation *operation) {
+  if (member->names_process)
+    return history->lacks_invocations && history->sessionless_line != 0;
+  return member->names_node &&
+         (census->has_add || conventions_name_eventual(&history->conventions, history->model) ||
+          text_begins(operation_output(operation), text_of("["))) &&
+         operation->node == NO_NODE && function_of(operation) == FUNCTION_READ;
+}
+
 void census_add_member(struct census *census, struct history *history, const struct census_line *line,
                        struct text name, struct text json) {
-  if (has_word(FINAL_MEMBERS, name) && has_word(" true 1 yes ", without_quotes(json)))
-    history->operations[line->operation - history->operations].is_final = true;
   struct unused_member *member = spells_null(json) ? NULL : find_member(census, history, name);
-  if (member && (member->names_process ? history->lacks_invocations && history->sessionless_line != 0
-                                       : member->names_node && line->operation->node == NO_NODE &&
-                                             function_of(line->operation) == FUNCTION_READ))
+  if ((member ? member->marks_final : has_word(FINAL_MEMBERS, name)) &&
+      has_word(" true 1 yes ", without_quotes(json)))
+    history->operations[line->operation - history->operations].is_final = true;
+  if (member && may_be_place(census, history, member, line->operation))
     column_set(&member->places, history, line->operation, history_text(history, json.data, json.size));
   if (!member || suggests_circumstance(member->role) ||
       (member->role == FIELD_ERROR && line->operation->outcome != OUTCOME_OK))

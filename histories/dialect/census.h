@@ -27,7 +27,8 @@ struct census {
   uint64_t late_key_line; /* An ok with such a key */
   bool is_key_named;      /* Set by the caller if the user gave a member the role key */
   bool has_result;        /* True if some read returned a value other than null */
-  bool has_null_result;   /* True if some read returned an explicit null */
+  bool has_add;
+  bool has_null_result; /* True if some read returned an explicit null */
 };
 
 void census_add_line(struct census *census, struct history *history, const struct census_line *line);

@@ -138,6 +138,10 @@ int conventions_set_returns(struct conventions *conventions, struct text name, s
   return ERR_BAD_INPUT;
 }
 
+bool conventions_name_eventual(const struct conventions *conventions, struct text model) {
+  return conventions->consistency.level == CONSISTENCY_EVENTUAL || has_word(" g-counter pn-counter ", model);
+}
+
 struct text name_map_find(const struct name_map *renames, struct text theirs) {
   struct text ours = {0};
   for (size_t i = 0; i < renames->count; i++) {

@@ -113,6 +113,9 @@ struct conventions {
 int conventions_set_returns(struct conventions *conventions, struct text function, struct text meaning,
                             struct error *error);
 
+/* Returns true if the level or the name of a counter's model selects eventual. */
+bool conventions_name_eventual(const struct conventions *conventions, struct text model);
+
 /* The name that drops a member or a function. */
 #define NAME_IGNORED "ignored"
 

@@ -106,31 +106,36 @@ struct error_reading {
   struct text phrase; /* The words that suggest the meaning */
 };
 
-static struct text find_phrase(const struct spelling *error, const char *phrases) {
-  bool begins_word[256] = {false};
-  for (size_t i = 0; i < error->word_count; i++)
-    begins_word[(unsigned char)error->letters[error->words[i]]] = true;
-  for (const char *end; (end = strchr(phrases + 1, ' ')) != NULL; phrases = end) {
-    const struct text phrase = text_make(phrases + 1, (size_t)(end - phrases) - 1);
-    if (begins_word[(unsigned char)*phrase.data] && match(error, phrase) > 0)
-      return phrase;
-  }
-  return (struct text){0};
+static size_t pair_of(const char *letters) {
+  return (size_t)(letters[0] & 31) << 5 | (size_t)(letters[1] & 31);
+}
+
+/* `phrases` ends with NULL. Their first two letters rule out most of them. */
+static struct text find_phrase(const struct spelling *error, const char *const *phrases) {
+  bool begins_word[32 * 32] = {false};
+  for (size_t i = 0; i < error->word_count && error->words[i] + 1u < error->size; i++)
+    begins_word[pair_of(error->letters + error->words[i])] = true;
+  while (*phrases && !(begins_word[pair_of(*phrases)] && match(error, text_of(*phrases)) > 0))
+    phrases++;
+  return text_of(*phrases);
 }
 
 static struct error_reading suspect(struct text error) {
-  static const char
-      absent[] = " key-not-found not-found node-does-not-exist does-not-exist doesnt-exist not-exist "
-                 "not-exists nonexistent not-present absent no-such-key no-such-file no-such-element "
-                 "no-such-object no-such-entity no-such-item no-key no-node no-value no-rows no-documents "
-                 "missing-key key-missing key-is-missing unknown-key key-error cache-miss redis-nil "
-                 "nil-reply nil-returned enoent queue-is-empty queue-empty empty-queue http-404 status-404 "
-                 "code-404 ",
-      mismatch[] = " precondition-failed mismatch does-not-match doesnt-match did-not-match not-equal "
-                   "differs compare-failed comparison-failed cas-failed cas-failure cas-conflict "
-                   "condition-failed conditional-check-failed condition-not-met bad-version wrong-version "
-                   "version-conflict wrong-last-sequence wrong-value unexpected-value http-412 status-412 "
-                   "code-412 ";
+  /* clang-format off */
+  static const char *const absent[] = {
+      "key-not-found", "not-found", "node-does-not-exist", "does-not-exist", "doesnt-exist", "not-exist",
+      "not-exists", "nonexistent", "not-present", "absent", "no-such-key", "no-such-file",
+      "no-such-element", "no-such-object", "no-such-entity", "no-such-item", "no-key", "no-node",
+      "no-value", "no-rows", "no-documents", "missing-key", "key-missing", "key-is-missing", "unknown-key",
+      "key-error", "cache-miss", "redis-nil", "nil-reply", "nil-returned", "enoent", "queue-is-empty",
+      "queue-empty", "empty-queue", "http-404", "status-404", "code-404", NULL};
+  static const char *const mismatch[] = {
+      "precondition-failed", "mismatch", "does-not-match", "doesnt-match", "did-not-match", "not-equal",
+      "differs", "compare-failed", "comparison-failed", "cas-failed", "cas-failure", "cas-conflict",
+      "condition-failed", "conditional-check-failed", "condition-not-met", "bad-version", "wrong-version",
+      "version-conflict", "wrong-last-sequence", "wrong-value", "unexpected-value", "http-412",
+      "status-412", "code-412", NULL};
+  /* clang-format on */
   const struct text word = without_quotes(error);
   if (spells_absence(error) || has_word(" 404 ", word))
     return (struct error_reading){MEANS_ABSENT, .phrase = word};
@@ -172,7 +177,8 @@ static struct text result_of(enum known_function function, enum error_meaning me
     return text_of("\"mismatch\"");
   if (meaning == MEANS_ABSENT && function == FUNCTION_CAS)
     return text_of(KEY_DOES_NOT_EXIST);
-  if (meaning == MEANS_ABSENT && has_word(" read get dequeue pop ", function_forms[function].name))
+  if (meaning == MEANS_ABSENT && function_forms[function].result == RESULT_VALUE &&
+      function != FUNCTION_GENERATE)
     return text_of("null");
   return (struct text){0};
 }
@@ -190,10 +196,11 @@ void errors_take_result(struct history *history, size_t position, struct text re
   assert(operation->outcome != OUTCOME_OK && operation->complete_event != NO_EVENT);
   operation->was_failure = is_null && operation->outcome == OUTCOME_FAIL;
   operation->outcome = is_null ? OUTCOME_OK : OUTCOME_FAIL;
-  *history_change_answer(history, position) =
-      is_null
-          ? (struct answer){.code = ANSWER_OK}
-          : (struct answer){.code = ANSWER_REFUSED, .value = history_text(history, result.data, result.size)};
+  const struct answer answer = {.code = is_null ? ANSWER_OK : ANSWER_REFUSED,
+                                .value = is_null ? (struct text){0}
+                                                 : history_text(history, result.data, result.size)};
+  operation->numbers.output = 0;
+  history_keep_answer(history, operation, &answer);
 }
 
 /* Only Maelstrom's workloads with keys define its errors. In others, a node passes on that of a service. */
@@ -250,8 +257,11 @@ void errors_conclude(struct history *history, const struct name_map *errors) {
   int has_keys = -1; /* Found on first use */
   for (size_t i = 0; i < history->count; i++) {
     const struct operation *operation = &history->operations[i];
-    const struct text error =
-        operation->outcome == OUTCOME_OK ? (struct text){0} : operation_output(operation);
+    /* The reader of records has looked at its errors already. */
+    const bool is_settled =
+        operation->outcome == OUTCOME_OK || (history->format == FORMAT_RECORDS &&
+                                             operation->outcome == OUTCOME_INFO && !operation->may_be_result);
+    const struct text error = is_settled ? (struct text){0} : operation_output(operation);
     const enum known_function function =
         error.data ? function_named(operation->arguments->function) : FUNCTION_OTHER;
     if (!error.data || !result_of(function, MEANS_ABSENT).data)
@@ -267,7 +277,10 @@ void errors_conclude(struct history *history, const struct name_map *errors) {
     /* A cas of unknown outcome may have met its own effect. The type of a record is often a guess. */
     const bool may_have_effect = function == FUNCTION_CAS && operation->outcome == OUTCOME_INFO &&
                                  history->format != FORMAT_RECORDS && !reading.is_given;
-    if (!result.data || may_have_effect || (!reading.is_given && operation_observes_state(operation)))
+    const bool is_checked = operation->outcome == OUTCOME_FAIL && result.data &&
+                            (text_equal(error, result) || (!reading.is_given && *error.data == '"' &&
+                                                           operation_observes_state(operation)));
+    if (!result.data || may_have_effect || is_checked)
       continue;
     if (reading.is_of_maelstrom && has_keys < 0)
       has_keys = has_only_keys(history);

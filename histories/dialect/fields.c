@@ -181,6 +181,7 @@ static struct field_name name_of(struct text path) {
                              .is_message = has_word(inputs, path) || has_word(outputs, path),
                              .is_argument =
                                  field_is_of_input(path) || has_word(" input in arg args argument ", path),
+                             .marks_final = has_word(FINAL_MEMBERS, path),
                              .may_name_node = field_may_name_node(path),
                              .is_key = has_word(" key ", dot ? text_of(dot + 1) : path)};
 }

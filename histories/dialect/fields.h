@@ -46,7 +46,7 @@ struct field_name {
   bool is_of_input : 1, is_of_output : 1; /* Inside a request, as "Input.Key" is, or inside a response */
   bool is_message : 1;                    /* A request or a response itself */
   bool is_argument : 1;                   /* It cannot be a result, unlike "value". */
-  bool may_name_node : 1;
+  bool may_name_node : 1, marks_final : 1;
   bool is_key : 1; /* Its last part is "key". */
 };
 

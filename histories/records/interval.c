@@ -51,6 +51,8 @@ int interval_add(struct parser *parser, const struct timed_operation *operation)
       operation->completion.data && take_members(parser, operation->completion, &completion) &&
       completion.state)
     completion.state->phase = PROCESS_IDLE; /* Its next record may be an earlier one. */
+  if (operation->may_be_result && completion.operation)
+    completion.operation->may_be_result = true;
   return parser->error->code;
 }
 

@@ -65,8 +65,9 @@ static bool may_be_eventual(const struct record_reader *reader) {
   bool has_list = false;
   for (size_t i = 0; i < reader->fields.count; i++)
     has_list |= *reader->fields.all[i].json.data == '[';
-  return has_list || history->conventions.consistency.level == CONSISTENCY_EVENTUAL ||
-         (history->model.data && has_word(" g-counter pn-counter ", history->model));
+  const struct text name = has_list ? fields_get(&reader->fields, FIELD_F) : (struct text){0};
+  return (name.data && function_named(function_renamed(&reader->options->dialect, name)) == FUNCTION_READ) ||
+         conventions_name_eventual(&history->conventions, history->model);
 }
 
 /* Corrects a role that the member's name suggests too weakly. */
@@ -89,7 +90,7 @@ static enum field_role role_in_record(const struct record_reader *reader, const 
     return FIELD_F;
   if (field->role == FIELD_IGNORED && field->name.may_name_node && may_be_eventual(reader))
     return FIELD_OTHER;
-  return field->role == FIELD_IGNORED && has_word(FINAL_MEMBERS, field->path) ? FIELD_OTHER : field->role;
+  return field->role == FIELD_IGNORED && field->name.marks_final ? FIELD_OTHER : field->role;
 }
 
 /* Removes the guesses that only make sense for the built-in models. */
