@@ -249,7 +249,7 @@ static json_t *read_run_result(const char *path, struct warnings *warnings) {
   if (!result_has_verdict(result) && file_exists(test))
     warnings_add(
         warnings, WARNING_RUN_NOT_VALID,
-        "its run has no verdict, and this checks only the history; assay judge also checks crashes, recovery and the final read");
+        "warning: its run has no verdict, and this checks only the history; assay judge also checks crashes, recovery and the final read");
   free(test);
   free(result_path);
   return result;
@@ -273,7 +273,7 @@ static void judge_rest(struct checked *checked, const struct history_flags *flag
     outcomes_add_warnings(&checked->outcomes, &result->warnings);
   if (result_has_verdict(checked->run) && result_verdict(checked->run) != RUN_VALID)
     warnings_add(&result->warnings, WARNING_RUN_NOT_VALID,
-                 "its run is not valid, and this checks only the history");
+                 "warning: its run is not valid, and this checks only the history");
 }
 
 /* The history of an older run does not say which of its reads were final. */
