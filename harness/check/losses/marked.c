@@ -94,12 +94,13 @@ struct key_use {
   bool is_written, is_tried, is_read;
 };
 
-/* A run has tried all its keys, which saves looking at its writes. */
+/* Only a key with an acknowledged write can lose one. A run also reads others, at nodes that may refuse. */
 static struct attempts count_keys(struct plain_history *plain, struct warnings *warnings) {
   const struct history *view = &plain->view;
   struct hash_table uses = {0};
+  bool has_final_read = false;
   for (const struct operation *at = view->operations; at < view->operations + view->count; at++) {
-    if (!at->is_final && (view->conventions.is_of_run || at->outcome != OUTCOME_OK))
+    if (!at->is_final && at->outcome != OUTCOME_OK)
       continue;
     const struct transaction *accesses = accesses_of(plain, at);
     for (const struct transaction_step *step = accesses->steps; step < accesses->steps + accesses->count;
@@ -107,6 +108,7 @@ static struct attempts count_keys(struct plain_history *plain, struct warnings *
       struct key_use *use = hash_table_add(&uses, sizeof *use, checksum(step->key.data, step->key.size));
       use->is_written |= step->is_write && at->outcome == OUTCOME_OK;
       use->is_tried |= !step->is_write && at->is_final;
+      has_final_read |= use->is_tried;
       use->is_read |= !step->is_write && at->is_final && operation_observes_state(at);
     }
   }
@@ -114,12 +116,15 @@ static struct attempts count_keys(struct plain_history *plain, struct warnings *
   int64_t untried = 0;
   for (size_t i = 0; i < hash_table_places(&uses); i++) {
     const struct key_use *use = hash_table_at(&uses, sizeof *use, i);
-    keys.tried += use && use->is_tried;
-    keys.succeeded += use && use->is_read;
-    untried += use && use->is_written && !use->is_tried;
+    if (!use || !use->is_written)
+      continue;
+    keys.tried += use->is_tried;
+    keys.succeeded += use->is_read;
+    untried += !use->is_tried;
   }
   hash_table_free(&uses, sizeof(struct key_use));
-  if (keys.tried > 0 && untried > 0 && !warnings_have(warnings, WARNING_UNREAD_WRITES))
+  if (has_final_read && untried > 0 && !view->conventions.is_of_run &&
+      !warnings_have(warnings, WARNING_UNREAD_WRITES))
     warnings_add(warnings, WARNING_UNREAD_WRITES,
                  "the final reads omit %s with acknowledged writes, whose loss may not show",
                  quantity_of(untried, "key").text);

@@ -101,6 +101,9 @@ refuted 'final read of key 1 lacks 0.1' --consistency serializable
 weakened missed-writes --consistency serializable --member 'final?=ignored'
 { cat lists && op 2 txn '[[:r 1 nil]]' fail '[[:r 1 nil]]' "$final"; } >h
 check 2 'final reads got no result for 1 of 1 key'
+op 2 txn '[[:r 1 nil]]' ok '[[:r 1 [0.1]]]' "$final" >>h
+op 3 txn '[[:r 2 nil]]' fail '[[:r 2 nil]]' "$final" >>h
+check 0 '' --strict
 { cat lists && op 2 txn '[[:r 2 nil]]' ok '[[:r 2 nil]]' "$final"; } >h
 weakened unread-writes
 { did 0 write '[:k 1]' && did 0 write '[:k 2]' && op 1 read '[:k nil]' ok '[:k 1]' "$final"; } >h
