@@ -111,8 +111,8 @@ void final_reads_find(struct final_reads *finals, const struct history *history,
 
 bool final_reads_omit_reader(const struct final_reads *finals, const struct history *history,
                              const struct object_calls *part) {
-  struct key_table awaited = {0}; /* For each reader: 0 if it still owes a final read */
-  uint32_t owing = 0;
+  struct key_table awaited = {0}; /* For each reader: 0 while it lacks a final read */
+  uint32_t lacking = 0;
   for (uint32_t i = part->given, next_final = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
     const struct operation *operation = &history->operations[call->operation];
@@ -122,17 +122,17 @@ bool final_reads_omit_reader(const struct final_reads *finals, const struct hist
     /* Jepsen replaces a process after an unknown outcome, and a test that marks its reads may open new ones.
      */
     const bool is_done = is_final || (!has_node && call->outcome == OUTCOME_INFO),
-               owes = call->effect == EFFECT_NONE && call->outcome == OUTCOME_OK &&
-                      (has_node || !finals->are_marked);
-    if (!is_done && !owes)
+               needs_final = call->effect == EFFECT_NONE && call->outcome == OUTCOME_OK &&
+                             (has_node || !finals->are_marked);
+    if (!is_done && !needs_final)
       continue;
     uint32_t *state = key_table_place(&awaited, reader_of(history, operation));
-    owing -= *state == 0;
+    lacking -= *state == 0;
     *state = is_done || *state == 1;
-    owing += *state == 0;
+    lacking += *state == 0;
   }
   key_table_free(&awaited);
-  return owing > 0;
+  return lacking > 0;
 }
 
 void final_reads_free(struct final_reads *finals) {
