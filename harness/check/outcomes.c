@@ -12,11 +12,10 @@
 
 /* What all operations of one function have in common. */
 struct function_slot {
-  uint64_t name;       /* The address of its interned name */
-  size_t position;     /* In `functions`, plus 1 */
-  bool is_control;     /* It neither reads nor writes, as a subscription to a log */
-  bool may_be_refused; /* A fail is one of its normal ends, with or without a known error. */
-  bool is_transaction;
+  uint64_t name;                /* The address of its interned name */
+  size_t position;              /* In `functions`, plus 1 */
+  bool is_control;              /* It neither reads nor writes, as a subscription to a log */
+  bool may_be_refused;          /* A fail is one of its normal ends, with or without a known error. */
   const struct function *known; /* In the model, or NULL */
 };
 
@@ -39,11 +38,10 @@ static const struct function_slot *slot_of(struct counting *counting, const stru
   const enum known_function known = function_named(text);
   const int index = model_function(counting->model, text);
   slot->known = index < 0 ? NULL : &counting->model->functions[index];
-  slot->is_transaction = counting->model->family == TRANSACTION_FAMILY;
   slot->is_control = known == FUNCTION_LAPSE ||
                      (counting->model->family == LOG_FAMILY && log_function_of(operation) > LOG_POLL);
-  slot->may_be_refused = slot->is_transaction || function_is_conditional(known) || known == FUNCTION_OTHER ||
-                         has_word(" dequeue pop ", text);
+  slot->may_be_refused = counting->model->family == TRANSACTION_FAMILY || function_is_conditional(known) ||
+                         known == FUNCTION_OTHER || has_word(" dequeue pop ", text);
   ARRAY_MAKE_ROOM(outcomes->functions, outcomes->count, outcomes->capacity);
   outcomes->functions[outcomes->count++] = (struct function_outcomes){
       text, .is_read = is_call ? function_answers(text) : !operation_is_mutation(arguments->kind)};
@@ -93,7 +91,7 @@ static void count_operation(struct counting *counting, const struct operation *o
   function->since_result = has_result ? 0 : function->since_result + has_ended;
   function->misses = has_result || is_refusal ? 0 : function->misses + has_ended;
   bool reads = function->is_read, writes = !reads;
-  if (slot->is_transaction) {
+  if (counting->model->family == TRANSACTION_FAMILY) {
     const struct text steps = operation_input(operation).size > strlen("[]") ? operation_input(operation)
                                                                              : operation_output(operation);
     const size_t count =

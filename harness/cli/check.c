@@ -216,8 +216,7 @@ static void give_up(void) {
 static void reject_if_weakened(const struct strictness *strict, struct check_result *result) {
   struct bytes codes = {0}, reason = {0};
   for (size_t i = 0; result->verdict == VERDICT_VALID && i < result->warnings.count; i++)
-    if (strict_rejects(strict, &warning_kinds[result->warnings.codes[i]]))
-      strict_add_code(&codes, &warning_kinds[result->warnings.codes[i]]);
+    strict_collect(strict, &warning_kinds[result->warnings.codes[i]], &codes);
   if (codes.size > 0) {
     strict_append_reason(&reason, &codes);
     checked_make_vacuous(result, (const char *)reason.data);

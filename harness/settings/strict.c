@@ -75,7 +75,7 @@ int strict_check_flags(const struct strictness *strictness, struct error *error)
   return status;
 }
 
-bool strict_rejects(const struct strictness *strictness, const struct warning_kind *kind) {
+static bool is_rejected(const struct strictness *strictness, const struct warning_kind *kind) {
   struct words codes = words_of_lists(strictness->allowed.items);
   bool rejects = strictness->is_on && kind->weakens;
   for (size_t i = 0; i < codes.count; i++)
@@ -84,7 +84,10 @@ bool strict_rejects(const struct strictness *strictness, const struct warning_ki
   return rejects;
 }
 
-void strict_add_code(struct bytes *codes, const struct warning_kind *kind) {
+void strict_collect(const struct strictness *strictness, const struct warning_kind *kind,
+                    struct bytes *codes) {
+  if (!is_rejected(strictness, kind))
+    return;
   const size_t size = strlen(kind->code);
   for (size_t at = 0; at < codes->size; at += strcspn((const char *)codes->data + at, ",") + 1)
     if (strcspn((const char *)codes->data + at, ",") == size &&

@@ -25,10 +25,10 @@ struct strictness {
 
 /* Returns ERR_BAD_INPUT for an unknown code. */
 int strict_check_flags(const struct strictness *strictness, struct error *error);
-bool strict_rejects(const struct strictness *strictness, const struct warning_kind *kind);
 
-/* Adds a code to the comma-separated `codes`, unless it is there. */
-void strict_add_code(struct bytes *codes, const struct warning_kind *kind);
+/* Adds the warning's code to the comma-separated `codes` if --strict rejects it, unless it is there. */
+void strict_collect(const struct strictness *strictness, const struct warning_kind *kind,
+                    struct bytes *codes);
 /* Appends why a pass with these codes is vacuous, and how to accept it. */
 void strict_append_reason(struct bytes *text, const struct bytes *codes);
 

@@ -1,7 +1,6 @@
 #include "histories/dialect/errors.h"
 
 #include <ctype.h>
-#include <inttypes.h>
 
 #include "histories/arena.h"
 #include "histories/jscan.h"
@@ -199,7 +198,6 @@ void errors_take_result(struct history *history, size_t position, struct text re
   const struct answer answer = {.code = is_null ? ANSWER_OK : ANSWER_REFUSED,
                                 .value = is_null ? (struct text){0}
                                                  : history_text(history, result.data, result.size)};
-  operation->numbers.output = 0;
   history_keep_answer(history, operation, &answer);
 }
 

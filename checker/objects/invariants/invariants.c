@@ -64,8 +64,8 @@ int invariants_decide(struct invariant_check *check, struct decision *decision, 
         found.verdict == VERDICT_VACUOUS && objects->model->entry->kind != OBJECT_IDS && has_write(part);
     if (invariants_level(check) == CONSISTENCY_EVENTUAL && found.verdict == VERDICT_VALID) {
       check->keys_without_final += check->finals.count == 0;
-      check->keys_with_omitted_reader += check->finals.count > 0 && !check->history->conventions.is_of_run &&
-                                         final_reads_omit_reader(&check->finals, check->history, part);
+      if (!check->omits_reader && check->finals.count > 0 && !check->history->conventions.is_of_run)
+        check->omits_reader = final_reads_omit_reader(&check->finals, check->history, part);
     }
     if (rank > worst) {
       worst = rank;

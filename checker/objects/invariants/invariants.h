@@ -17,8 +17,8 @@ struct invariant_check {
   const struct order_budget *budget;
   struct final_reads finals;
   struct read_counts counts;
-  uint32_t keys_without_final; /* They passed the level eventual without a final read. */
-  uint32_t keys_with_omitted_reader;
+  uint32_t keys_without_final;  /* They passed the level eventual without a final read. */
+  bool omits_reader;            /* See final_reads_omit_reader(). */
   struct set_element *elements; /* Indexed by atom, and zeroed between two objects */
   total bank_total;             /* Of the last bank */
   bool infers_total;            /* A bank has no initial value */

@@ -94,7 +94,7 @@ static void add_warnings(const struct invariant_check *check, struct warnings *w
         "%" PRIu32
         " set%s had no final read, so convergence was not checked; wait after the last add, and then read at every node",
         check->keys_without_final, plural(check->keys_without_final));
-  else if (check->keys_with_omitted_reader > 0 && failed == 0)
+  else if (check->omits_reader && failed == 0)
     warnings_add(
         warnings, WARNING_UNCONFIRMED_CONVERGENCE,
         "a node or process that read earlier has no final read, so it may not have converged; wait after the last add, and then read at every node");

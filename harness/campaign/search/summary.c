@@ -187,8 +187,8 @@ static void append_rejected(const struct search *search, struct bytes *text) {
   for (size_t i = 0; i < json_array_size(search->series.caveats); i++) {
     const struct warning_kind *kind =
         strict_find_kind(document_string(json_array_get(search->series.caveats, i), "code", ""));
-    if (kind && strict_rejects(&search->settings->strict, kind))
-      strict_add_code(&codes, kind);
+    if (kind)
+      strict_collect(&search->settings->strict, kind, &codes);
   }
   if (codes.size > 0)
     bytes_append_format(text, " --strict rejects runs with these caveats: %s.", (const char *)codes.data);

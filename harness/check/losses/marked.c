@@ -22,10 +22,8 @@ struct plain_history {
   struct transaction accesses;
 };
 
-static bool is_countable(const struct meaning *meaning, const struct operation *operation,
+static bool is_countable(const struct meaning *meaning, enum known_function function, struct text name,
                          const struct call_content *content) {
-  const struct text name = operation->arguments->function;
-  const enum known_function function = function_named(name);
   const enum returns returns = meaning->results[function].meaning;
   return has_word(" read get exists write put delete cas add incr contains enqueue dequeue ", name) &&
          !content->expected.data && (returns != RETURNS_WRITTEN || meaning->model->kind == OBJECT_COUNTER) &&
@@ -45,15 +43,17 @@ static void make_plain_calls(struct plain_history *plain, struct text initial) {
     struct plain_call *call = &plain->calls[i];
     struct call_content content;
     *operation = original.operations[i];
-    const int function = model_function(plain->model, operation->arguments->function);
+    const struct text name = operation->arguments->function;
+    const enum known_function known = function_named(name);
+    const int function = model_function(plain->model, name);
     meaning_split(&meaning, operation, function < 0 ? NULL : &plain->model->functions[function], &content,
                   NULL);
-    if (!plain->uncountable && !is_countable(&meaning, operation, &content))
+    if (!plain->uncountable && !is_countable(&meaning, known, name, &content))
       plain->uncountable = &original.operations[i];
     *call = (struct plain_call){operation_arguments(operation), operation_answer(operation)};
     call->arguments.key = content.key;
     call->arguments.value = content.input;
-    if (function_named(call->arguments.function) == FUNCTION_INCR) {
+    if (known == FUNCTION_INCR) {
       call->arguments.function = function_forms[FUNCTION_ADD].name;
       call->arguments.value = spells_null(content.input) ? text_of("1") : content.input;
     }
@@ -61,8 +61,7 @@ static void make_plain_calls(struct plain_history *plain, struct text initial) {
         original.conventions.empty.data && canonical_equal(content.output, original.conventions.empty);
     if (operation->outcome == OUTCOME_OK)
       call->answer.value = is_empty ? (struct text){0} : content.output;
-    if (meaning.results[function_named(operation->arguments->function)].meaning == RETURNS_SUCCESS &&
-        has_word(" false 0 ", content.output))
+    if (meaning.results[known].meaning == RETURNS_SUCCESS && has_word(" false 0 ", content.output))
       operation->outcome = OUTCOME_FAIL;
     operation->arguments = &call->arguments;
     operation->answer = &call->answer;
