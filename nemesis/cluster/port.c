@@ -68,7 +68,7 @@ static struct listeners listeners_of(const struct cluster_node *node, int port) 
 }
 
 ino_t port_listener(const struct cluster_node *node, int port) {
-  assert(port > 0);
+  assert(port > 0 || node->network >= 0);
   return listeners_of(node, port).items[0].inode;
 }
 

@@ -4,7 +4,8 @@
 
 #include "nemesis/cluster/cluster.h"
 
-/* Returns the inode of the TCP socket, or 0 if there is none. The node need not be running. */
+/* Returns the inode of the TCP socket, or 0 if there is none. The node need not be running. If it has its own
+ * network, port 0 stands for any port. */
 ino_t port_listener(const struct cluster_node *node, int port);
 
 /* Returns the port to which most clients have connected, or 0 if none has or the node shares its network. */

@@ -88,7 +88,9 @@ void effects_review(const struct history *history, struct timeline *timeline) {
 const struct timeline_fault *effects_find_double_start(const struct timeline *timeline) {
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    if (document_number(fault->evidence, "servers_missed", 0) == 0 || !timeline_fault_restarts(fault))
+    const double survivors = document_number(fault->evidence, "servers_missed", 0) +
+                             document_number(fault->evidence, "listeners_left", 0);
+    if (survivors == 0 || !timeline_fault_restarts(fault))
       continue;
     for (size_t k = 0; k < json_array_size(timeline->notices); k++) {
       const json_t *notice = json_array_get(timeline->notices, k);

@@ -37,8 +37,11 @@ static bool judge_completion(const struct run_evidence *evidence, struct judgeme
               "Unknown: %s is missing or truncated; get a complete copy of the run.", evidence->damage);
   const struct timeline_fault *missed = effects_find_double_start(evidence->timeline);
   if (missed)
-    add_doubt(judgement, "missed kill", "Unknown: after %s, a second server failed: %s.", missed->name,
-              missed->reason);
+    add_doubt(
+        judgement, "missed kill", "Unknown: after %s, a second server failed: %s.", missed->name,
+        missed->idle
+            ? missed->reason
+            : "a process of the node kept listening; under `processes one`, `start` must exec the server");
   if (!was_interrupted(evidence))
     return false;
   struct entry *entry = add_doubt(judgement, "interruption", "Interrupted ");

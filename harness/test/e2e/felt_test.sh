@@ -37,6 +37,8 @@ READ_ONLY=3 expect 0 '' run --nemesis kill-all --time 4s --fault-duration 200ms
 describe "start $serve; true" "processes one"
 expect 2 'signal missed' under pause "$second"
 OWN_PORT=6379 expect 2 'second server failed' under kill "$second" --live-within 2s
+describe "start (case \$HOST in *.2) sleep 1 ;; esac; $serve); true" "processes one" # n2 listens only after the kill.
+OWN_PORT=6379 expect 2 'second server failed' under kill "$second" --live-within 2s --time 3s
 describe "start date >\$DATA/settings; exec $toy serve db"
 expect 2 'wrote nothing' run --nemesis disk-power-loss-all --time 4s --fault-duration 100ms --fault-interval 500ms
 describe "start while sleep 0.1; do date; done >\$DATA/messages & exec $toy serve db"
