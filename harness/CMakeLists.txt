@@ -40,7 +40,7 @@ function(harness_sources folder)
 endfunction()
 # The folders are in the order of their layers (docs/internals/architecture.md).
 harness_sources(common dispatch.c html.c program.c secure.c words.c)
-harness_sources(settings bugs_master.c cluster.c mounts.c probe.c settings.c settings_command.c strict.c target.c vagrant.c)
+harness_sources(settings bugs_master.c cluster.c jobs.c mounts.c probe.c settings.c settings_command.c strict.c target.c vagrant.c)
 harness_sources(store excerpt.c find.c origin.c parts.c recorded_schedule.c recover.c result.c store.c system_copy.c whole.c)
 harness_sources(store/logs ending.c errors.c excerpts.c message.c)
 harness_sources(store/privacy masking.c place.c private.c)
@@ -66,9 +66,10 @@ harness_sources(cluster/reference members.c members_record.c observer.c workers.
 harness_sources(run analysis.c client.c collect.c diagnose.c fault_commands.c guard.c run.c)
 harness_sources(run/runner children.c commands.c listening.c marks.c probing.c recovery.c runner.c space.c watch.c)
 harness_sources(campaign rerun.c series.c)
+harness_sources(campaign/jobs capacity.c jobs.c overload.c)
 harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)
-harness_sources(campaign/search control.c episodes.c findings.c kinds.c known.c pacing.c pool.c report.c rotation.c search.c
-  strategy.c summary.c variations.c)
+harness_sources(campaign/search control.c episodes.c findings.c kinds.c known.c pacing.c pool.c report.c rotation.c runs.c
+  search.c strategy.c summary.c variations.c violations.c)
 harness_sources(master masters.c)
 harness_sources(master/admin admin.c backup.c journal.c mount.c report.c)
 harness_sources(master/bench bench.c cases.c checker.c histogram.c load.c machine.c master.c report.c scale.c schedule.c work.c)

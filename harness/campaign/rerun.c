@@ -17,44 +17,57 @@
 
 #define ERROR_LINES 5
 
-static pid_t start(const char *program, char *const *words, int errors, int *output) {
+void rerun_start(struct rerun *child, char *const *words, int text) {
+  *child = (struct rerun){.words = words, .pid = -1, .output = -1, .errors = -1};
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0)
-    return -1;
+    return;
+  char *directory = program_directory(), *program = path_join(directory ? directory : ".", "assay");
+  if (text < 0)
+    text = child->errors = memfd_create("errors", MFD_CLOEXEC);
   fflush(NULL);
-  const pid_t pid = spawn_fork(SIGTERM);
-  if (pid == 0) {
+  child->pid = spawn_fork(SIGTERM);
+  if (child->pid == 0) {
     setsid(); /* Ctrl-C in the terminal must reach the child only through this process. */
     const int nothing = open("/dev/null", O_RDWR);
     dup2(nothing, STDIN_FILENO);
-    dup2(errors >= 0 ? errors : nothing, STDERR_FILENO);
+    dup2(text >= 0 ? text : nothing, STDERR_FILENO);
     dup2(ends[1], STDOUT_FILENO);
     execv(program, words);
     _exit(EXIT_HARNESS);
   }
   close(ends[1]);
-  *output = ends[0];
-  return pid;
+  child->output = ends[0];
+  free(directory);
+  free(program);
 }
 
-/* Collects the child's output until it ends. Forwards every stop request, because the child treats the first
- * differently from later ones. */
-static void collect_output(pid_t pid, int output, struct bytes *captured) {
-  int forwarded = 0;
-  for (;;) {
-    struct pollfd waiting = {.fd = output, .events = POLLIN};
-    const int ready = poll(&waiting, 1, 200);
-    if (ready > 0) {
-      const ssize_t got = read(output, bytes_reserve(captured, 4096), 4096);
-      if (got == 0 || (got < 0 && errno != EINTR))
-        return;
-      captured->size += got > 0 ? (size_t)got : 0;
-    }
-    if (forwarded < stops_count()) {
-      forwarded = stops_count();
-      kill(pid, SIGTERM);
+static void read_output(struct rerun *child) {
+  const ssize_t got = read(child->output, bytes_reserve(&child->captured, 4096), 4096);
+  if (got > 0) {
+    child->captured.size += (size_t)got;
+  } else if (got == 0 || errno != EINTR) {
+    close(child->output);
+    child->output = -1;
+  }
+}
+
+/* Every stop request is forwarded, because a child treats the first differently from later ones. */
+void rerun_poll(struct rerun *const *children, size_t count) {
+  struct pollfd *outputs = xcalloc(count + 1, sizeof *outputs);
+  for (size_t i = 0; i < count; i++)
+    outputs[i] = (struct pollfd){.fd = children[i]->output, .events = POLLIN};
+  const int ready = poll(outputs, count, 200);
+  for (size_t i = 0; i < count; i++) {
+    struct rerun *child = children[i];
+    if (ready > 0 && outputs[i].revents != 0)
+      read_output(child);
+    if (child->pid > 0 && child->forwarded < stops_count()) {
+      child->forwarded = stops_count();
+      kill(child->pid, SIGTERM);
     }
   }
+  free(outputs);
 }
 
 static json_t *last_object(const struct bytes *captured) {
@@ -65,14 +78,6 @@ static json_t *last_object(const struct bytes *captured) {
   while (begin > 0 && captured->data[begin - 1] != '\n')
     begin--;
   return end > begin ? json_loadb((const char *)captured->data + begin, end - begin, 0, NULL) : NULL;
-}
-
-json_t *rerun(char *const *words, struct error *error) {
-  const int errors = memfd_create("errors", MFD_CLOEXEC);
-  json_t *result = rerun_with_errors(words, errors, error);
-  if (errors >= 0)
-    close(errors);
-  return result;
 }
 
 /* Reports the end of the child's standard error, or its command line if it wrote nothing there. */
@@ -92,25 +97,24 @@ static void explain_missing_result(char *const *words, int errors, struct error 
   free(tail);
 }
 
-json_t *rerun_with_errors(char *const *words, int errors, struct error *error) {
-  struct bytes captured = {0};
-  int output = -1, ended = 0;
-  char *directory = program_directory(), *program = path_join(directory ? directory : ".", "assay");
-  const pid_t pid = start(program, words, errors, &output);
-  json_t *result = NULL;
-  if (pid > 0) {
-    collect_output(pid, output, &captured);
-    close(output);
-    while (waitpid(pid, &ended, 0) < 0 && errno == EINTR)
-      continue;
-    result = last_object(&captured);
-  }
+json_t *rerun_finish(struct rerun *child, struct error *error) {
+  while (child->output >= 0)
+    rerun_poll(&child, 1);
+  while (child->pid > 0 && waitpid(child->pid, NULL, 0) < 0 && errno == EINTR)
+    continue;
+  json_t *result = last_object(&child->captured);
   if (!result && stops_count() > 0)
     error_set(error, ERR_UNAVAILABLE, "interrupted");
-  else if (!result && error)
-    explain_missing_result(words, errors, error);
-  free(directory);
-  free(program);
-  bytes_free(&captured);
+  else if (!result)
+    explain_missing_result(child->words, child->errors, error);
+  if (child->errors >= 0)
+    close(child->errors);
+  bytes_free(&child->captured);
   return result;
+}
+
+json_t *rerun(char *const *words, struct error *error) {
+  struct rerun child;
+  rerun_start(&child, words, -1);
+  return rerun_finish(&child, error);
 }

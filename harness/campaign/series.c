@@ -5,78 +5,30 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "harness/campaign/rerun.h"
+#include "harness/campaign/jobs/overload.h"
 #include "harness/common/document.h"
-#include "harness/common/live.h"
 #include "harness/common/stops.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/verdict.h"
 #include "harness/report/summary.h"
-#include "harness/store/store.h"
 
 /* ---- One run ---- */
 
-/* Returns the directory of the run that a child started at `began_ns` has created, or NULL. */
-static char *find_directory(const struct settings *settings, int64_t began_ns) {
-  char *test = path_join(settings->store, settings->name), *newest = store_newest_run(test), *run = NULL;
-  json_t *parameters = newest ? document_read_in(newest, "test.json", NULL) : NULL;
-  const int64_t created_ns = document_integer(parameters, "began_monotonic_ns", 0);
-  if (document_integer(parameters, "seed", -1) == settings->seed && created_ns >= began_ns &&
-      created_ns <= time_monotonic_ns())
-    run = realpath(newest, NULL);
-  json_decref(parameters);
-  free(newest);
-  free(test);
-  return run;
-}
-
-/* Returns a result for a child that printed none. A signal can end the child after it has stored its verdict,
- * so the store is consulted first. `error` explains why the result is missing. */
-static json_t *recover_result(const struct settings *settings, int64_t began_ns, const struct error *error) {
-  char *directory = find_directory(settings, began_ns);
-  json_t *result = directory ? document_read_in(directory, "result.json", NULL) : NULL;
-  if (!result) {
-    char *command = settings_command(settings);
-    result =
-        verdict_failure(directory ?: "", command, settings->seed, stops_count() > 0 ? NULL : error->message);
-    free(command);
-  }
-  free(directory);
-  return result;
-}
-
-json_t *series_perform(const struct settings *settings, int text) {
-  struct words arguments = settings_arguments(settings), words = {0};
-  words_add(&words, "%s", program_invocation_name); /* The child's reproduce command starts with this name. */
-  words_add_all(&words, (const char *const *)arguments.items + 1);
-  words_add(&words, "--json");
-  struct error error = {.message = "the run ended without a result"};
-  const int64_t began_ns = time_monotonic_ns();
-  json_t *result = text < 0 ? rerun(words.items, &error) : rerun_with_errors(words.items, text, NULL);
-  if (!result)
-    result = recover_result(settings, began_ns, &error);
-  words_free(&arguments);
-  words_free(&words);
-  return result;
-}
-
-static json_t *run_child(const struct settings *settings, int text) {
-  const int64_t began_ns = time_monotonic_ns();
-  json_t *result = series_perform(settings, text);
-  summary_add_to_junit(settings, result, time_monotonic_ns() - began_ns);
-  return result;
-}
-
 int series_run_single(const struct settings *settings) {
+  struct jobs jobs = {.out = stderr, .wanted = 1};
+  jobs_begin(&jobs);
   stops_catch();
-  json_t *result = run_child(settings, settings->json ? STDERR_FILENO : STDOUT_FILENO);
+  struct job *job = jobs_add_run(&jobs, settings, "");
+  job->text = settings->json ? STDERR_FILENO : STDOUT_FILENO;
+  jobs_take(&jobs, job);
   stops_release();
-  const int exit_code = verdict_result_exit_code(result);
+  summary_add_to_junit(settings, job->result, job->elapsed_ns);
+  const int exit_code = verdict_result_exit_code(job->result);
   if (settings->json)
-    document_print(json_incref(result));
-  json_decref(result);
+    document_print(json_incref(job->result));
+  job_free(job);
   return exit_code;
 }
 
@@ -142,7 +94,10 @@ void series_add(struct series *series, int64_t seed, json_t *result, bool is_evi
   crash_points_add_up(&series->crash_points, json_object_get(result, CRASH_POINTS), is_evidence);
   count_places(series);
   features_add_up(series->features, json_object_get(result, "features"));
-  json_array_append_new(series->runs,
+  size_t at = json_array_size(series->runs);
+  while (at > 0 && document_integer(json_array_get(series->runs, at - 1), "seed", 0) > seed)
+    at--;
+  json_array_insert_new(series->runs, at,
                         json_pack("{s:I, s:s?, s:s, s:s, s:s, s:O*}", "seed", (json_int_t)seed, "verdict",
                                   result_verdict_name(result, NULL), "sentence",
                                   document_string(result, "sentence", ""), "run",
@@ -154,7 +109,7 @@ void series_add(struct series *series, int64_t seed, json_t *result, bool is_evi
 
 static void decide_whether_to_stop(struct series *series, const json_t *result) {
   const bool invalid = result_verdict(result) == RUN_INVALID;
-  series->interrupted =
+  series->interrupted |=
       document_boolean(result, "interrupted", false) || (stops_count() > 0 && series->done < series->total);
   if (series->interrupted)
     series->stop_reason = "interrupted";
@@ -164,24 +119,35 @@ static void decide_whether_to_stop(struct series *series, const json_t *result) 
     series->stop_reason = "the first run reported no successful operation";
 }
 
-static void run_next(struct series *series) {
-  struct settings one = *series->settings;
-  one.seed = (int64_t)(one.first_seed + series->done);
-  struct live live;
-  live_open(&live, series->out);
-  if (live.terminal) {
-    char line[100];
-    snprintf(line, sizeof line, "seed %" PRId64 ": run %" PRIu64 " of %" PRIu64, one.seed, series->done + 1,
-             series->total);
-    live_line(&live, line);
-  }
-  json_t *result = run_child(&one, -1);
-  live_close(&live);
-  series_print_run(series, one.seed, result);
-  caveats_add_up(series->caveats, result);
-  series_add(series, one.seed, result, true);
-  decide_whether_to_stop(series, result);
-  json_decref(result);
+/* Each seed must pass, so a run that failed or tested too little gets a repeat too. */
+static enum job_review review_seed(void *context, struct job *job) {
+  const struct series *series = context;
+  if (result_verdict(job->result) == RUN_VALID || document_boolean(job->result, "refused", false))
+    return JOB_ACCEPT;
+  return series->stop_reason || (result_is_invalid(job->result) && !overload_explains_all(job->result))
+             ? JOB_DOUBT
+             : JOB_REPEAT;
+}
+
+static void add_seed(struct series *series, uint64_t index) {
+  struct settings *one = xmalloc(sizeof *one);
+  char title[40];
+  *one = *series->settings;
+  one->seed = (int64_t)(one->first_seed + index);
+  snprintf(title, sizeof title, "seed %" PRId64, one->seed);
+  jobs_add_run(&series->jobs, one, title)->context = one;
+}
+
+static void take_seed(struct series *series) {
+  struct job *job = jobs_take(&series->jobs, NULL);
+  const int64_t seed = job->settings->seed;
+  summary_add_to_junit(job->settings, job->result, job->elapsed_ns);
+  series_print_run(series, seed, job->result);
+  caveats_add_up(series->caveats, job->result);
+  series_add(series, seed, job->result, true);
+  decide_whether_to_stop(series, job->result);
+  free(job->context);
+  job_free(job);
 }
 
 /* ---- The summary ---- */
@@ -290,7 +256,8 @@ static void report_remaining_seeds(const struct series *series, const char *sent
                                                   .message = sentence});
 }
 
-void series_begin(struct series *series, const struct settings *settings) {
+void series_begin(struct series *series, const struct settings *settings,
+                  enum job_review (*review)(void *context, struct job *job), void *context) {
   *series = (struct series){.settings = settings,
                             .out = settings->json ? stderr : stdout,
                             .total = settings->last_seed - settings->first_seed + 1,
@@ -299,10 +266,13 @@ void series_begin(struct series *series, const struct settings *settings) {
                             .features = json_array(),
                             .caveats = json_array(),
                             .printed_notices = json_object()};
+  series->jobs = (struct jobs){series->out, review, context, .wanted = settings->jobs};
+  jobs_begin(&series->jobs);
   stops_catch();
 }
 
 void series_end(struct series *series) {
+  assert(!series->jobs.first);
   stops_release();
   json_decref(series->runs);
   json_decref(series->situations);
@@ -314,9 +284,12 @@ void series_end(struct series *series) {
 
 int series_run(const struct settings *settings) {
   struct series series;
-  series_begin(&series, settings);
-  while (series.done < series.total && !series.stop_reason)
-    run_next(&series);
+  series_begin(&series, settings, review_seed, &series);
+  for (uint64_t added = 0; series.jobs.first || (added < series.total && !series.stop_reason);)
+    if (added < series.total && !series.stop_reason && jobs_have_room(&series.jobs))
+      add_seed(&series, added++);
+    else
+      take_seed(&series);
   char *sentence = summary_sentence(&series);
   if (series.done < series.total)
     report_remaining_seeds(&series, sentence);

@@ -4,10 +4,11 @@
 
 #include <stdio.h>
 
+#include "harness/campaign/jobs/jobs.h"
 #include "harness/judge/verdict/reader.h"
 #include "harness/settings/settings.h"
 
-/* Runs the seeds in order. Returns the most severe exit code of the runs. From most to least severe, the
+/* Starts the seeds in order. Returns the most severe exit code of the runs. From most to least severe, the
  * codes are 1 (invalid), 3 (harness failure), 2 (unknown, vacuous or interrupted) and 0. */
 int series_run(const struct settings *settings);
 
@@ -21,6 +22,7 @@ int series_run_single(const struct settings *settings);
 struct series {
   const struct settings *settings;
   FILE *out; /* for human-readable text */
+  struct jobs jobs;
   uint64_t total, done, counts[RUN_CLASSES];
   json_t *runs;                            /* the member "runs" of the summary */
   json_t *situations, *features, *caveats; /* the sums over all runs */
@@ -31,12 +33,9 @@ struct series {
 };
 
 /* Stop signals are caught between these two calls. */
-void series_begin(struct series *series, const struct settings *settings);
+void series_begin(struct series *series, const struct settings *settings,
+                  enum job_review (*review)(void *context, struct job *job), void *context);
 void series_end(struct series *series);
-
-/* Performs a run in a child process. The child's human-readable output goes to the descriptor `text`, or is
- * dropped if that is -1. The caller frees the result. */
-json_t *series_perform(const struct settings *settings, int text);
 
 /* Prints the verdict of a run, with the notices in its directory. */
 void series_print_run(struct series *series, int64_t seed, const json_t *result);

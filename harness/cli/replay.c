@@ -74,9 +74,9 @@ static int replay_often(const struct replayed *replayed, const struct replay_set
   struct tries tries;
   struct recurrence measured = {0};
   enum try_outcome outcome;
-  tries_begin(&tries, replayed);
+  tries_begin(&tries, replayed, settings->json ? stderr : stdout);
   while (tries.count < settings->tries && tries_can_continue(&tries) &&
-         tries_run(&tries, replayed_schedule(replayed), replayed_time_ns(replayed), &outcome)) {
+         tries_replay(&tries, settings->tries - tries.count, &outcome)) {
     tries_measure(outcome, &measured);
     if (!settings->json)
       tries_print_last(stdout, &tries);
@@ -129,6 +129,7 @@ int replay_command(int argc, char **argv) {
        "use this schedule (default: the recorded one; --confirm prefers the shrunk one)", 0, 0},
       {"class", FLAG_STRING, &settings.request.class, "NAME",
        "look for this violation of the run (default: that of its headline)", 0, 0},
+      JOBS_FLAG(&settings.request.jobs),
       SYSTEM_FLAG(&settings.request.system),
       TRUST_FLAG(&settings.request.trust),
       RUNS_FLAG(&settings.request.store),

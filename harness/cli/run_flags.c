@@ -11,6 +11,7 @@
 #include "harness/common/words.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/settings/bugs.h"
+#include "harness/settings/jobs.h"
 #include "harness/settings/mounts.h"
 #include "harness/settings/target.h"
 #include "harness/settings/vagrant.h"
@@ -35,7 +36,7 @@ static void warn_about_coverage(const struct settings *s) {
 }
 
 static int parse_flags(struct settings *s, int argc, char **argv) {
-  struct flag flags[SETTINGS_FLAGS_MAX + 5];
+  struct flag flags[SETTINGS_FLAGS_MAX + 8];
   const char *junit_path = NULL;
   size_t count = settings_flags(s, flags);
   flags[count++] = (struct flag){"seeds",
@@ -62,6 +63,7 @@ static int parse_flags(struct settings *s, int argc, char **argv) {
                     "findings that do not fail the search (default: known in the system's folder)",
                     0,
                     0};
+  flags[count++] = JOBS_FLAG(&s->jobs_name);
   flags[count++] = FLAG("verbose", FLAG_BOOL, &s->verbose, NULL,
                         "print the tables of a single run even if it passes", 0, 0);
   flags[count++] = JUNIT_FLAG(&junit_path);
@@ -247,6 +249,14 @@ static int check_seeds(struct settings *s, struct error *error) {
   return seed_range_parse(s->seeds, SEED_LIMIT, &s->first_seed, &s->last_seed, error);
 }
 
+static int check_jobs(struct settings *s, struct error *error) {
+  if (jobs_parse(s->jobs_name, &s->jobs, error) != 0)
+    return ERR_BAD_INPUT;
+  if (s->jobs != 1 && s->search_ns == 0 && !s->seeds)
+    return error_set(error, ERR_BAD_INPUT, "--jobs needs several runs: add --for or --seeds");
+  return s->jobs == 1 ? 0 : jobs_check_isolation(s, error);
+}
+
 static int check(struct settings *s, struct error *error) {
   int status = s->cluster.system->ours ? 0 : check_system(s, error);
   if (status == 0 && settings_writes_data(s))
@@ -256,7 +266,7 @@ static int check(struct settings *s, struct error *error) {
   if (s->clients == 0)
     s->clients = settings_usual_clients(s);
   if (status == 0)
-    status = check_seeds(s, error) ?: choose_consistency(s, error) ?: choose_faults(s, error);
+    status = check_seeds(s, error) ?: check_jobs(s, error) ?: choose_consistency(s, error) ?: choose_faults(s, error);
   if (status == 0)
     status = settings_resolve_names(s, error);
   const struct nemesis_options faults = {

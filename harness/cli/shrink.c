@@ -8,6 +8,7 @@
 #include "harness/common/commands.h"
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
+#include "harness/settings/jobs.h"
 #include "histories/histories.h"
 
 #define DEFAULT_OUTPUT "shrunk.jsonl"
@@ -53,12 +54,13 @@ static int run(void *context, struct error *error) {
     return error_set(
         error, ERR_BAD_INPUT,
         "flags such as --format, --model, --keys and --initial are for histories, not for --schedule");
-  if (!shrink->schedule && shrink->settings.request.system)
-    return error_set(error, ERR_BAD_INPUT, "--system needs --schedule");
+  if (!shrink->schedule && (shrink->settings.request.system || shrink->settings.request.jobs))
+    return error_set(error, ERR_BAD_INPUT, "%s needs --schedule",
+                     shrink->settings.request.system ? "--system" : "--jobs");
   return shrink->schedule ? shrink_schedule(&shrink->settings, error) : shrink_history(shrink, error);
 }
 
-#define OWN_FLAGS 8u
+#define OWN_FLAGS 9u
 
 int shrink_command(int argc, char **argv) {
   struct shrink shrink = {.settings = {.request = {.program = "assay shrink", .store = "store"},
@@ -74,6 +76,7 @@ int shrink_command(int argc, char **argv) {
        "give each smaller schedule N runs to reproduce the violation (default 3)", 1, 100},
       {"time-budget", FLAG_DURATION, &shrink.settings.budget_ns, "TIME",
        "stop shrinking the schedule after this time (default 30m)", 1e9, 86400e9},
+      JOBS_FLAG(&shrink.settings.request.jobs),
       SYSTEM_FLAG(&shrink.settings.request.system),
       TRUST_FLAG(&shrink.settings.request.trust),
       RUNS_FLAG(&shrink.settings.request.store),

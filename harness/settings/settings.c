@@ -30,6 +30,7 @@ const struct settings settings_initial = {
     .store = "store",
     .vagrant_directory = "vagrant",
     .floor = FLOOR_DEFAULT,
+    .jobs = 1,
     .time_budget_ns = 60 * NS_PER_S,
 };
 

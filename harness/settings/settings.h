@@ -90,6 +90,8 @@ struct settings {
   struct junit *junit;            /* NULL without --junit */
   int64_t search_ns;              /* value of --for; 0 without a search */
   const char *known;              /* value of --known; NULL for the system's own folder */
+  const char *jobs_name;          /* value of --jobs; NULL if not given */
+  int64_t jobs;                   /* the number of simultaneous runs (jobs.h) */
   /* The flags that were on the command line, which a search does not vary. */
   struct given_flags {
     bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval, workload;

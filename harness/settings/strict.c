@@ -19,6 +19,7 @@ static const struct warning_kind caveat_kinds[] = {
     {"no-locks", true},
     {"no-replace", true},
     {"not-repeated", false},
+    {"overload", false},
     {"panic-after-restart", false},
     {"probe-remark", false},
     {"repeated-requests", true},

@@ -283,4 +283,8 @@ int cluster_restore_disk(struct cluster *cluster, size_t node, struct error *err
 int cluster_count_disk(struct cluster *cluster, size_t node, struct disk_counters *counters,
                        struct error *error);
 
+/* Returns true if the nodes of this system create entries in the machine's /tmp or /dev/shm
+ * (nemesis/provider/isolation.h). */
+bool cluster_shares_temporary(const struct system_description *system);
+
 #endif

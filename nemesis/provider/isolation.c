@@ -139,6 +139,13 @@ static bool is_used_for_exchange(const struct system_description *system, const 
   return false;
 }
 
+bool cluster_shares_temporary(const struct system_description *system) {
+  bool shares = system->tmp == SYSTEM_TMP_SHARED;
+  for (size_t i = 0; i < ARRAY_SIZE(temporary) && system->tmp == SYSTEM_TMP_DEFAULT; i++)
+    shares |= is_used_for_exchange(system, temporary[i]);
+  return shares;
+}
+
 static bool is_private(const struct system_description *system, const char *directory) {
   if (system->tmp == SYSTEM_TMP_SHARED || !file_exists(directory))
     return false;

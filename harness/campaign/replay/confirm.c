@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <regex.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "harness/campaign/replay/tries.h"
 #include "harness/common/document.h"
@@ -105,14 +106,16 @@ static bool is_known_schedule(const struct replayed *replayed, struct recurrence
 
 static void make_tries(struct confirmation *state, int64_t tries_max, FILE *out) {
   struct tries *tries = &state->tries;
-  const struct replayed *replayed = tries->replayed;
   enum try_outcome outcome = TRY_CLEAN;
-  while (outcome != TRY_RECURRED && tries->ended[TRY_CLEAN] + tries->ended[TRY_OTHER] < state->needed &&
-         state->useless < USELESS_MAX && tries->count < tries_max && tries_can_continue(tries) &&
-         tries_run(tries, replayed_schedule(replayed), replayed_time_ns(replayed), &outcome)) {
+  while (outcome != TRY_RECURRED && state->useless < USELESS_MAX && tries_can_continue(tries)) {
+    const int64_t lacking =
+        MIN(state->needed - tries->ended[TRY_CLEAN] - tries->ended[TRY_OTHER], tries_max - tries->count);
+    if (lacking <= 0 || !tries_replay(tries, lacking, &outcome))
+      break;
     state->useless = outcome == TRY_FAILED || outcome == TRY_INCONCLUSIVE ? state->useless + 1 : 0;
     tries_print_last(out, tries);
   }
+  tries_cancel(tries);
 }
 
 static void append_risk(struct confirmation *state) {
@@ -219,7 +222,7 @@ int confirm(const struct replayed *replayed, const struct confirm_settings *sett
   fprintf(out, "looking for the violation (%s) under %s; %" PRId64 " clean tries confirm a fix\n",
           shown(class_name(replayed->violation).text), shown(strrchr(replayed->schedule_path, '/') + 1),
           state.needed);
-  tries_begin(&state.tries, replayed);
+  tries_begin(&state.tries, replayed, out);
   state.tries.check_clean = check_clean;
   make_tries(&state, settings->tries_max, out);
   const int exit_code = decide(&state);

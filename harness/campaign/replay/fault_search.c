@@ -14,11 +14,6 @@
 
 /* ---- Candidates ---- */
 
-struct choices {
-  struct candidate **items;
-  size_t count, capacity;
-};
-
 /* Returns the one candidate with these faults, so that its earlier tries count. */
 static struct candidate *candidate_of(struct fault_search *search, const bool *set, int64_t repeats) {
   const bool *first = memchr(set, true, search->count);
@@ -28,8 +23,10 @@ static struct candidate *candidate_of(struct fault_search *search, const bool *s
     if (known->repeats == repeats && memcmp(known->set, set, search->count) == 0)
       return known;
   struct candidate *candidate = xmalloc(sizeof *candidate);
-  *candidate =
-      (struct candidate){.set = xmalloc(search->count), .repeats = repeats, .next = search->candidates};
+  *candidate = (struct candidate){.set = xmalloc(search->count),
+                                  .repeats = repeats,
+                                  .number = search->candidates ? search->candidates->number + 1 : 1,
+                                  .next = search->candidates};
   for (size_t i = 0; i < search->count; i++) {
     candidate->set[i] = set[i];
     candidate->size += set[i];
@@ -92,23 +89,36 @@ static bool is_over(struct fault_search *search, bool wants_reserve) {
   return over;
 }
 
-/* Gives a candidate up to `tries` tries in total, and makes it the best one if the violation recurs. */
-static bool reproduces(struct fault_search *search, struct candidate *candidate, int64_t tries) {
-  while (candidate->searched.recurred == 0 && candidate->searched.tries < tries &&
-         !is_over(search, search->best != NULL))
-    search->run(search->context, candidate, &candidate->searched);
-  if (candidate->searched.recurred == 0)
-    return false;
-  search->previous = search->best;
-  search->best = candidate;
-  return true;
+/* Plans the tries that the choices lack, up to one that has reproduced the violation. */
+static void plan_search(struct fault_search *search, struct candidate *const *choices, size_t count,
+                        int64_t tries) {
+  search->upcoming.count = 0;
+  for (size_t i = 0; i < count && choices[i]->searched.recurred == 0; i++) {
+    int64_t planned = choices[i]->searched.tries;
+    for (size_t k = 0; k < search->upcoming.count; k++)
+      planned += search->upcoming.items[k] == choices[i];
+    for (; planned < tries; planned++)
+      add(&search->upcoming, choices[i]);
+  }
 }
 
-/* Tries the choices in order until one reproduces the violation, and frees them. */
+/* Gives each choice in turn up to `tries` tries in total, and frees them. The first with which the violation
+ * recurs becomes the best one. */
 static bool try_choices(struct fault_search *search, struct choices *choices, int64_t tries) {
   bool found = false;
-  for (size_t i = 0; i < choices->count && !found; i++)
-    found = reproduces(search, choices->items[i], tries);
+  for (size_t i = 0; i < choices->count && !found; i++) {
+    struct candidate *candidate = choices->items[i];
+    while (candidate->searched.recurred == 0 && candidate->searched.tries < tries &&
+           !is_over(search, search->best != NULL)) {
+      plan_search(search, choices->items + i, choices->count - i, tries);
+      search->run(search->context, candidate, &candidate->searched);
+    }
+    found = candidate->searched.recurred > 0;
+    if (found) {
+      search->previous = search->best;
+      search->best = candidate;
+    }
+  }
   free((void *)choices->items);
   *choices = (struct choices){0};
   return found;
@@ -120,6 +130,10 @@ static bool find_first(struct fault_search *search, int64_t tries) {
   const size_t end = search->suspects;
   struct choices choices = {0};
   const bool has_later = search->earliest > 0 && search->earliest < search->count;
+  if (tries == 1 && search->knows_cause)
+    add(&choices, range_of(search, search->likeliest - 1, search->likeliest, 1));
+  if (tries == 1) /* Only once, because most violations need a fault. */
+    add(&choices, range_of(search, 0, 0, 1));
   if (has_later && search->likeliest > search->earliest)
     add(&choices, range_of(search, 0, search->earliest, 1));
   if (search->likeliest > 0)
@@ -160,8 +174,12 @@ static bool is_rare(const struct candidate *candidate) {
 static void measure(struct fault_search *search, struct candidate *candidate, bool stops_if_rare) {
   while (candidate->measured.recurred < MEASURED_RECURRENCES &&
          candidate->measured.tries < MEASURED_TRIES_FACTOR * search->tries &&
-         !(stops_if_rare && is_rare(candidate)) && !is_over(search, false))
+         !(stops_if_rare && is_rare(candidate)) && !is_over(search, false)) {
+    search->upcoming.count = 0;
+    for (int64_t i = 0; i < MEASURED_RECURRENCES - candidate->measured.recurred; i++)
+      add(&search->upcoming, candidate);
     search->run(search->context, candidate, &candidate->measured);
+  }
 }
 
 /* Replaces a best candidate whose violation is rare by a larger one, if that does better. */
@@ -177,9 +195,6 @@ static void prefer_if_likelier(struct fault_search *search, struct candidate *la
 void fault_search_run(struct fault_search *search) {
   assert(search->suspects >= 1 && search->suspects <= search->count && search->earliest <= search->count &&
          !search->best);
-  if (!search->knows_cause ||
-      !reproduces(search, range_of(search, search->likeliest - 1, search->likeliest, 1), 1))
-    reproduces(search, range_of(search, 0, 0, 1), 1); /* Only once, because most violations need a fault. */
   for (int64_t tries = 1; tries <= search->tries && !search->best; tries++)
     find_first(search, tries);
   if (!search->best)
@@ -197,6 +212,7 @@ void fault_search_run(struct fault_search *search) {
 }
 
 void fault_search_free(struct fault_search *search) {
+  free((void *)search->upcoming.items);
   while (search->candidates) {
     struct candidate *candidate = search->candidates;
     search->candidates = candidate->next;

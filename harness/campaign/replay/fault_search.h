@@ -15,7 +15,13 @@ struct candidate {
   int64_t repeats; /* How often the set is injected; 0 for the recorded schedule with its own timing */
   /* The search favours lucky candidates, so its tries are no part of the measurement. */
   struct recurrence searched, measured;
+  size_t number; /* From 1, in the order of creation */
   struct candidate *next;
+};
+
+struct choices {
+  struct candidate **items;
+  size_t count, capacity;
 };
 
 struct fault_search {
@@ -34,6 +40,8 @@ struct fault_search {
   bool (*is_over)(void *context, bool wants_reserve);
   void *context;
 
+  /* During run(): its candidate, and then those of the next tries if this one misses. */
+  struct choices upcoming;
   struct candidate *best;     /* NULL if the violation did not recur */
   struct candidate *previous; /* The best one before it; may be NULL */
   bool is_cut_short;          /* is_over() ended the search or the measurement */

@@ -7,6 +7,7 @@
 
 #include "harness/common/document.h"
 #include "harness/settings/bugs.h"
+#include "harness/settings/jobs.h"
 #include "harness/settings/settings.h"
 #include "harness/settings/target.h"
 #include "harness/store/origin.h"
@@ -286,6 +287,10 @@ int recipe_prepare(const struct recipe_request *request, struct words *flags, st
     status = check_bug(&recipe, error);
   if (status == 0)
     json_object_foreach(variables, name, value) setenv(name, json_string_value(value), 0);
+  if (status == 0 && request->is_parallel && !request->is_own &&
+      cluster_settings_system(&recipe.settings.cluster, NULL) ==
+          0) /* Otherwise `assay run` reports the error. */
+    status = jobs_check_isolation(&recipe.settings, error);
   json_decref(variables);
   words_free(&recipe.sensitive);
   free(recipe.copy);

@@ -24,13 +24,15 @@ struct recipe_request {
   const char *system; /* Replaces the recorded system; may be NULL */
   /* True to keep the recorded flags that request faults; false if a schedule replaces them */
   bool keeps_faults;
-  bool is_own; /* True if this command has made the run */
-  bool trust;  /* True if the user passed --trust */
+  bool is_parallel; /* True if several tries will run at once */
+  bool is_own;      /* True if this command has made the run */
+  bool trust;       /* True if the user passed --trust */
 };
 
 /* Appends the flags of `assay run` that repeat the run to `flags`, without --store. Sets the recorded
  * variables that the system declares, unless they are set already. Returns ERR_BAD_INPUT, before it executes
- * or sets anything, if test.json is malformed or the run needs --trust. */
+ * or sets anything, if test.json is malformed or the run needs --trust. It does so too if the tries cannot be
+ * parallel. */
 int recipe_prepare(const struct recipe_request *request, struct words *flags, struct error *error);
 
 #endif

@@ -12,6 +12,7 @@
 #include "harness/common/document.h"
 #include "harness/judge/class.h"
 #include "harness/judge/recurrence.h"
+#include "harness/settings/jobs.h"
 #include "harness/store/recorded_schedule.h"
 #include "harness/store/recover.h"
 #include "harness/store/store.h"
@@ -122,7 +123,8 @@ static int choose_class(struct replayed *replayed, struct error *error) {
 
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error) {
   *replayed = (struct replayed){.request = request};
-  int status = store_run_find(request->store, request->run, &replayed->run, error);
+  int status = jobs_parse(request->jobs, &replayed->jobs, error)
+                   ?: store_run_find(request->store, request->run, &replayed->run, error);
   if (status == 0)
     status = check_store(request->store, replayed->run, error);
   if (status == 0)
@@ -143,6 +145,7 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
                                                      .keeps_faults = replayed->keeps_faults,
                                                      .system = request->system,
                                                      .trust = request->trust,
+                                                     .is_parallel = replayed->jobs != 1,
                                                      .is_own = request->is_own},
                             &replayed->flags, error);
   }

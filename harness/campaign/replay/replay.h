@@ -15,6 +15,7 @@ struct replay_request {
   const char *schedule; /* Replaces the recorded schedule; may be NULL */
   const char *system;   /* Replaces the recorded system; may be NULL */
   const char *class;    /* The violation to look for; NULL for that of the headline */
+  const char *jobs;     /* The value of --jobs; may be NULL */
   bool confirms;        /* True for --confirm, which may choose the shrunk schedule */
   bool trust;           /* True if the user passed --trust */
   bool is_own;          /* True if this command has made the run, which then needs no review */
@@ -33,6 +34,7 @@ struct replayed {
    * requested no fault, or was refused because a fault could not be injected. */
   bool keeps_faults;
   bool is_recorded_schedule;
+  int64_t jobs;
   char latest[256]; /* The target of STORE/latest if the user named the run by that link, and otherwise "" */
 };
 

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "harness/campaign/replay/fault_search.h"
 #include "harness/campaign/replay/tries.h"
@@ -30,9 +32,10 @@ struct shrink {
   struct tries tries;
   struct fault_search search;
   int64_t began_ns;
-  int64_t violation_ms; /* Time of the violation after the start of the load; 0 if unknown */
-  int64_t failures;     /* The number of failed tries in a row */
-  char *tried_path, *result_path;
+  int64_t violation_ms;     /* Time of the violation after the start of the load; 0 if unknown */
+  int64_t failures;         /* The number of failed tries in a row */
+  struct words tried_paths; /* Of the schedules, by the numbers of their candidates */
+  char *result_path;
   FILE *out;
 };
 
@@ -129,6 +132,28 @@ static void print_try(const struct shrink *shrink, const struct candidate *candi
   fflush(shrink->out);
 }
 
+/* Writes the schedule of a candidate that has none yet. */
+static struct try_plan plan_try(struct shrink *shrink, const struct candidate *candidate) {
+  struct words *paths = &shrink->tried_paths;
+  while (paths->count < candidate->number)
+    words_add(paths, "%s/schedule-tried-%d-%zu.json", shrink->replayed.run, (int)getpid(), paths->count + 1);
+  json_t *schedule = schedule_of(shrink, candidate);
+  const struct try_plan plan = {paths->items[candidate->number - 1], schedule_load_ms(schedule) * NS_PER_MS};
+  if (!file_exists(plan.schedule))
+    document_write(plan.schedule, schedule, &shrink->tries.error);
+  json_decref(schedule);
+  return plan;
+}
+
+static bool try_next(struct shrink *shrink, enum try_outcome *outcome) {
+  const struct choices *upcoming = &shrink->search.upcoming;
+  const size_t count = MIN(upcoming->count, (size_t)(shrink->tries.jobs.wanted ?: JOBS_MAX));
+  struct try_plan plans[JOBS_MAX];
+  for (size_t i = 0; i < count; i++)
+    plans[i] = plan_try(shrink, upcoming->items[i]);
+  return shrink->tries.error.code == 0 && tries_run(&shrink->tries, plans, count, outcome);
+}
+
 static void run_candidate(void *context, const struct candidate *candidate, struct recurrence *tally) {
   struct shrink *shrink = context;
   struct tries *tries = &shrink->tries;
@@ -136,8 +161,8 @@ static void run_candidate(void *context, const struct candidate *candidate, stru
   enum try_outcome outcome;
   if (tally == &candidate->measured && tally->tries == 0)
     fprintf(shrink->out, "measuring how often the violation recurs\n");
-  if (document_write(shrink->tried_path, schedule, &tries->error) == 0 &&
-      tries_run(tries, shrink->tried_path, schedule_load_ms(schedule) * NS_PER_MS, &outcome)) {
+  assert(shrink->search.upcoming.items[0] == candidate);
+  if (try_next(shrink, &outcome)) {
     tries_measure(outcome, tally);
     if (shrink->settings->on_try)
       shrink->settings->on_try(shrink->settings->context, tries->last);
@@ -274,10 +299,15 @@ static int shrink_faults(struct shrink *shrink, struct error *error) {
                                          .is_over = is_over,
                                          .context = shrink};
   find_suspects(shrink);
-  tries_begin(&shrink->tries, &shrink->replayed);
+  tries_begin(&shrink->tries, &shrink->replayed, shrink->out);
+  shrink->tries.on_spare = shrink->settings->on_try;
+  shrink->tries.context = shrink->settings->context;
   fault_search_run(&shrink->search);
+  tries_cancel(&shrink->tries);
   status = finish(shrink, error);
-  remove(shrink->tried_path);
+  for (size_t i = 0; i < shrink->tried_paths.count; i++)
+    remove(shrink->tried_paths.items[i]);
+  words_free(&shrink->tried_paths);
   tries_end(&shrink->tries);
   fault_search_free(&shrink->search);
   words_free(&names);
@@ -290,14 +320,12 @@ int shrink_schedule(const struct shrink_settings *settings, struct error *error)
       .settings = settings, .began_ns = time_monotonic_ns(), .out = settings->json ? stderr : stdout};
   if (replayed_open(&settings->request, &shrink.replayed, error) != 0)
     return ERR_BAD_INPUT;
-  shrink.tried_path = path_join(shrink.replayed.run, "schedule-tried.json");
   shrink.result_path = path_join(shrink.replayed.run, settings->output ?: SHRUNK_SCHEDULE_FILE);
   if (settings->violation) {
     json_decref(shrink.replayed.violation);
     shrink.replayed.violation = json_incref(settings->violation);
   }
   const int exit_code = shrink_faults(&shrink, error);
-  free(shrink.tried_path);
   free(shrink.result_path);
   replayed_close(&shrink.replayed);
   return exit_code;

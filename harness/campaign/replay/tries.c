@@ -3,26 +3,117 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "harness/campaign/rerun.h"
+#include "harness/campaign/jobs/overload.h"
 #include "harness/common/document.h"
 #include "harness/common/stops.h"
 #include "harness/judge/class.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/store/store.h"
 
-void tries_begin(struct tries *tries, const struct replayed *replayed) {
-  *tries = (struct tries){
-      .replayed = replayed, .others = json_object(), .situations = json_array(), .caveats = json_array()};
+/* ---- Several tries at once ---- */
+
+static enum job_review review_try(void *context, struct job *job) {
+  const struct tries *tries = context;
+  const json_t *wanted = tries->replayed->violation;
+  const enum run_class verdict = result_verdict(job->result);
+  if (verdict == RUN_INVALID && wanted && class_recurs(wanted, job->result)) {
+    overload_doubt(job->result, class_name(wanted).text);
+    return JOB_ACCEPT;
+  }
+  if (verdict == RUN_INVALID)
+    return overload_explains_all(job->result) ? JOB_REPEAT : JOB_DOUBT;
+  const bool may_be_vacuous = !tries->check_clean || document_boolean(job->result, "refused", false);
+  return verdict == RUN_VALID || (verdict == RUN_VACUOUS && may_be_vacuous) ? JOB_ACCEPT : JOB_REPEAT;
+}
+
+/* A job's context is a copy of its schedule's path. Returns the index of the first such plan that is not
+ * taken, or `count`. */
+static size_t plan_of(const struct job *job, const struct try_plan *plans, size_t count, struct job **taken) {
+  size_t i = 0;
+  while (i < count && (taken[i] || strcmp(plans[i].schedule ?: "", job->context) != 0))
+    i++;
+  return i;
+}
+
+static void drop_spare(struct tries *tries, struct job *job) {
+  jobs_take(&tries->jobs, job);
+  const char *run = document_string(job->result, "run", "");
+  if (result_is_invalid(job->result) && tries->on_spare)
+    tries->on_spare(tries->context, job->result);
+  else if (!result_is_invalid(job->result) && *run && !json_object_get(job->result, "teardown_error"))
+    directory_remove(run, NULL);
+  free(job->context);
+  job_free(job);
+}
+
+/* Stores the job of each plan that has one, and ends the other jobs. */
+static void match_jobs(struct tries *tries, const struct try_plan *plans, size_t count, struct job **taken) {
+  for (struct job *job = tries->jobs.first; job; job = job->next) {
+    const size_t i = plan_of(job, plans, count, taken);
+    if (i < count)
+      taken[i] = job;
+    else
+      jobs_cancel(job);
+  }
+  for (struct job *job = tries->jobs.first, *next; job; job = next) {
+    next = job->next;
+    if (job->is_cancelled)
+      drop_spare(tries, job);
+  }
+}
+
+static json_t *perform(struct tries *tries, const struct try_plan *plans, size_t count) {
+  assert(count > 0 && count <= JOBS_MAX);
+  struct job *taken[JOBS_MAX] = {0};
+  match_jobs(tries, plans, count, taken);
+  for (size_t i = 0; i < count; i++)
+    if (!taken[i] && (i == 0 || jobs_have_room(&tries->jobs))) {
+      char title[40];
+      snprintf(title, sizeof title, "try %" PRId64, tries->count + 1 + (int64_t)i);
+      taken[i] = jobs_add(&tries->jobs,
+                          replayed_words(tries->replayed, plans[i].schedule, plans[i].time_ns, true), title);
+      taken[i]->context = xstrdup(plans[i].schedule ?: "");
+    }
+  struct job *job = jobs_take(&tries->jobs, taken[0]);
+  json_t *result = json_incref(job->result);
+  if (!result && stops_count() == 0)
+    tries->error = job->error;
+  free(job->context);
+  job_free(job);
+  return result;
+}
+
+/* ---- All tries ---- */
+
+void tries_begin(struct tries *tries, const struct replayed *replayed, FILE *out) {
+  *tries = (struct tries){.replayed = replayed,
+                          .jobs = {out, review_try, tries, .wanted = replayed->jobs},
+                          .others = json_object(),
+                          .situations = json_array(),
+                          .caveats = json_array()};
+  if (replayed->jobs != 1 && replayed->violation && overload_imitates(replayed->violation)) {
+    fprintf(out, "one try at a time, because overload can cause this violation too\n");
+    tries->jobs.wanted = 1;
+  }
+  jobs_begin(&tries->jobs);
   stops_catch();
+}
+
+void tries_cancel(struct tries *tries) {
+  match_jobs(tries, NULL, 0, NULL);
 }
 
 void tries_end(struct tries *tries) {
   const struct replayed *replayed = tries->replayed;
+  tries_cancel(tries);
   struct error error = {0};
   if (replayed->latest[0] != '\0' &&
       store_point_latest(replayed->request->store, replayed->latest, &error) != 0)
     fprintf(stderr, "%s: warning: %s\n", replayed->request->program, error.message);
+  else if (replayed->jobs != 1)
+    store_repair_latest(replayed->request->store, NULL);
   stops_release();
   json_decref(tries->last);
   json_decref(tries->others);
@@ -60,17 +151,11 @@ static void note_system(struct tries *tries, const json_t *test) {
                            member_differs(json_object_get(original, "versions"), versions, "system");
 }
 
-bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum try_outcome *outcome) {
+bool tries_run(struct tries *tries, const struct try_plan *plans, size_t count, enum try_outcome *outcome) {
   const struct replayed *replayed = tries->replayed;
-  struct words words = replayed_words(replayed, schedule, time_ns, true);
-  struct error error = {0};
-  json_t *result = rerun(words.items, &error);
-  words_free(&words);
-  if (!result) {
-    if (stops_count() == 0)
-      tries->error = error;
+  json_t *result = perform(tries, plans, count);
+  if (!result)
     return false;
-  }
   json_decref(tries->last);
   tries->last = result;
   *outcome = outcome_of(replayed, result);
@@ -93,6 +178,14 @@ bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum 
     document_set(tries->others, name.text, document_integer(tries->others, name.text, 0) + 1);
   }
   return true;
+}
+
+bool tries_replay(struct tries *tries, int64_t count, enum try_outcome *outcome) {
+  const struct try_plan plan = {replayed_schedule(tries->replayed), replayed_time_ns(tries->replayed)};
+  struct try_plan plans[JOBS_MAX];
+  for (size_t i = 0; i < JOBS_MAX; i++)
+    plans[i] = plan;
+  return tries_run(tries, plans, (size_t)MIN(count, JOBS_MAX), outcome);
 }
 
 void tries_measure(enum try_outcome outcome, struct recurrence *measured) {

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "harness/campaign/jobs/jobs.h"
 #include "harness/campaign/replay/replay.h"
 #include "harness/judge/recurrence.h"
 
@@ -22,6 +23,10 @@ struct tries {
   int (*check_clean)(const struct replayed *replayed, const json_t *result, const json_t *test,
                      struct error *gap);
   struct error gap; /* That error, for the last try */
+  /* If set, gets the result of an invalid try that was started in advance and then not needed. */
+  void (*on_spare)(void *context, json_t *result);
+  void *context;
+  struct jobs jobs;
   int64_t count, ended[TRY_OUTCOMES];
   json_t *last;        /* The result of the last try that had one */
   json_t *others;      /* The number of tries with each other class */
@@ -34,13 +39,26 @@ struct tries {
 };
 
 /* Stop signals are caught between these two calls. */
-void tries_begin(struct tries *tries, const struct replayed *replayed);
+void tries_begin(struct tries *tries, const struct replayed *replayed, FILE *out);
 void tries_end(struct tries *tries);
+
+/* Ends the tries that were started in advance. */
+void tries_cancel(struct tries *tries);
 
 bool tries_can_continue(const struct tries *tries);
 
-/* Makes one try. `schedule` and `time_ns` are as for replayed_words(). Returns false if it had no result. */
-bool tries_run(struct tries *tries, const char *schedule, int64_t time_ns, enum try_outcome *outcome);
+/* These are as for replayed_words(). The path identifies the try. */
+struct try_plan {
+  const char *schedule;
+  int64_t time_ns;
+};
+
+/* Makes the first of the tries, and returns false if it had no result. Starts the others in advance as far as
+ * --jobs allows, and cancels any that is no longer planned. Results are used in the order in which the tries
+ * began, so that quick ones get no advantage. */
+bool tries_run(struct tries *tries, const struct try_plan *plans, size_t count, enum try_outcome *outcome);
+/* Does so for `count` tries of the replayed schedule. */
+bool tries_replay(struct tries *tries, int64_t count, enum try_outcome *outcome);
 
 /* Adds a try to a measurement, unless it failed or was cut short. */
 void tries_measure(enum try_outcome outcome, struct recurrence *measured);

@@ -1,4 +1,4 @@
-/* internal.h: the state of a search, which search.c changes and summary.c reports. */
+/* internal.h: the state of a search, and the parts that change and report it. */
 #ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_INTERNAL_H
 #define ASSAY_HARNESS_CAMPAIGN_SEARCH_INTERNAL_H
 
@@ -17,19 +17,51 @@ struct search {
   char *known_directory; /* NULL if the system has no folder of the user's, and --known was not given */
   char *summary_path;
   int64_t began_ns, shrinking_ns;
-  int64_t overhead_ns; /* The shortest time that a run took beyond its load */
+  int64_t runs_ns, load_ns; /* The sums over all runs and trials, and over their loads under faults */
+  int64_t seeds_taken;
+  json_t *spare_seeds;             /* Of runs that did not count */
+  int64_t overheads, overheads_ns; /* The number and sum of the times that runs took beyond their loads */
+  int64_t overhead_ns;             /* The shortest of them */
   uint64_t inconclusive, failures_in_row;
   uint64_t runs_with_unread; /* Vacuous runs whose final read was incomplete */
-  char *run_with_crash;      /* The first run with an undecided crash that is not known, or NULL */
+  struct bytes undecided;    /* Describes the first possible violation that is neither decided nor known */
   bool has_hung;             /* The system stopped serving in the trial of many clients. */
   const char *failure;       /* Why the search cannot go on, or NULL */
   bool is_finished, is_out_of_space;
-  const char *title; /* Of the current run */
   const struct finding *shrinking;
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */
   json_t *failed_variations; /* [{"name", "sentence", "run", "command"}] */
 };
+
+static inline int64_t search_time_left_ns(const struct search *search) {
+  return search->began_ns + search->settings->search_ns - time_monotonic_ns();
+}
+
+/* ---- runs.c ---- */
+
+bool search_has_seeds(const struct search *search);
+/* Queues the next run, or a trial that it needs. */
+void search_launch_next(struct search *search);
+/* Waits for any job, and records its result. That may queue another job. */
+void search_take_result(struct search *search);
+enum job_review search_review(void *context, struct job *job);
+
+/* ---- violations.c ---- */
+
+/* Notes a full disk, and a possible violation that the result leaves undecided. */
+void search_note_trouble(struct search *search, const json_t *result);
+/* Adds the violations of a result, other than those of the checks in the bit set `exempt`. Returns true if
+ * its run is worth keeping. A try of the shrinker adds only what is new. */
+bool search_add_violations(struct search *search, const json_t *result, unsigned exempt, const char *episode);
+/* Removes a run, and the crowded one that it has replaced, unless the summary must name them. */
+void search_discard(const struct search *search, json_t *result);
+/* Tells later runs what to avoid: the place of a finding if it has one, and else its faults. */
+void search_note_hiding(struct search *search);
+/* Returns true if a finding is due for shrinking, and then shrinks it unless jobs must end first. */
+bool search_shrink_next(struct search *search, bool has_more_runs);
+
+/* ---- summary.c and report.c ---- */
 
 /* Sets `summary_path` to a new file that no other search uses. */
 int search_claim_summary(struct search *search, struct error *error);

@@ -47,14 +47,13 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
 }
 
 void pacing_record(struct pacing *pacing, struct failover_goal *goal, const struct settings *settings,
-                   const json_t *result, const char *situation) {
+                   const json_t *result, const char *situation, bool was_probe) {
   const json_t *row = situations_find(json_object_get(result, "situations"), situation),
                *evidence = json_object_get(result, "evidence");
   const int64_t failover_ns = document_integer(evidence, "longest_failover_ms", 0) * NS_PER_MS;
   const bool knows_leader = row || (json_is_integer(json_object_get(evidence, "faults_on_leader")) &&
                                     situations_find(json_object_get(result, "situations"), "failover"));
-  const bool was_probe = goal_needs_probe(goal),
-             was_long = pacing->has_probed || settings->cluster.system->reports_primary;
+  const bool was_long = pacing->has_probed || settings->cluster.system->reports_primary;
   const bool may_probe =
       !has_fixed_durations(settings) && !pacing_has_fixed_load(settings) && !result_is_invalid(result);
   pacing->has_probed |= was_probe;
@@ -62,7 +61,7 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
     if (goal->state != GOAL_REACHED && failover_ns > pacing->failover_ns)
       pacing->failover_ns = failover_ns;
     goal->state = GOAL_REACHED;
-  } else if (was_probe) { /* Without the row, no fault has hit a known leader. */
+  } else if (was_probe && goal_needs_probe(goal)) { /* Without the row, no fault has hit a known leader. */
     goal->state = row && was_long ? GOAL_ABANDONED : GOAL_OPEN;
   } else if (may_probe && !goal->has_followed_lead && goal->state != GOAL_ABANDONED &&
              document_integer(evidence, "isolated_writes_without_failover", 0) > 0) {

@@ -40,6 +40,6 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
 
 /* `situation` is the failover that the run should have had. */
 void pacing_record(struct pacing *pacing, struct failover_goal *goal, const struct settings *settings,
-                   const json_t *result, const char *situation);
+                   const json_t *result, const char *situation, bool was_probe);
 
 #endif

@@ -16,6 +16,10 @@ bool pool_is_usable(const struct pool_fault *entry) {
   return pool_is_allowed(entry) && !entry->lack;
 }
 
+bool pool_is_lacking(const struct pool_fault *entry) {
+  return entry->lack != NULL;
+}
+
 bool pool_was_injected(const struct pool_fault *entry) {
   return entry->count > 0;
 }

@@ -41,6 +41,7 @@ unsigned pool_kinds(const struct fault_pool *pool, const struct pool_subset *sub
 
 bool pool_is_allowed(const struct pool_fault *entry);
 bool pool_is_usable(const struct pool_fault *entry);
+bool pool_is_lacking(const struct pool_fault *entry);
 bool pool_was_injected(const struct pool_fault *entry);
 
 /* Returns the usable faults of each name that the user gave, and that has not taken effect yet. */

@@ -110,6 +110,11 @@ static void print_coverage(FILE *out, const json_t *summary) {
   print_settings(out, json_object_get(summary, "settings"));
   if (json_object_get(summary, "failover_ms"))
     fprintf(out, "%-18s %.1fs\n", "failover took", document_number(summary, "failover_ms", 0) / 1000);
+  const json_t *time = json_object_get(summary, "time");
+  if (document_number(time, "runs_seconds", 0) > 0)
+    fprintf(out, "%-18s %.0fs, %.0f %% of it under load\n", "runs took",
+            document_number(time, "runs_seconds", 0),
+            100 * document_number(time, "load_seconds", 0) / document_number(time, "runs_seconds", 0));
   features_print(out, json_object_get(summary, "features"));
   json_array_foreach(json_object_get(summary, "failed_variations"), i, item) {
     fprintf(out, "\ntrial of %s: %s\n", document_string(item, "name", ""),

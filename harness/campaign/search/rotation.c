@@ -148,11 +148,19 @@ static struct rotated *workload_of(struct rotation *rotation, const struct setti
 bool rotation_drop_unsupported(struct rotation *rotation, const struct settings *settings,
                                const json_t *result) {
   struct rotated *own = workload_of(rotation, settings);
-  if (!own || own->runs > 0 || !document_boolean(result, "unsupported", false))
+  if (!own || own->has_ended || !document_boolean(result, "unsupported", false))
     return false;
   FOR_EACH_WORKLOAD (at, rotation)
     own->is_dropped |= at != own && !at->is_dropped;
   return own->is_dropped;
+}
+
+void rotation_count(struct rotation *rotation, size_t episode, const struct settings *settings, int change) {
+  struct rotated *own = workload_of(rotation, settings);
+  if (!own)
+    return;
+  own->runs += change;
+  own->runs_in_episode[episode] += change;
 }
 
 void rotation_record(struct rotation *rotation, size_t episode, const struct settings *settings,
@@ -160,8 +168,8 @@ void rotation_record(struct rotation *rotation, size_t episode, const struct set
   struct rotated *own = workload_of(rotation, settings);
   if (!own)
     return;
-  own->runs++;
-  own->runs_in_episode[episode]++;
+  rotation_count(rotation, episode, settings, 1);
+  own->has_ended = true;
   own->has_concluded |= is_conclusive;
   const json_t *locks = situations_find(json_object_get(result, "features"), FEATURE_OF_FCNTL);
   rotation->has_broken_locks |= strcmp(document_string(locks, "result", ""), "violated") == 0 &&
@@ -170,7 +178,7 @@ void rotation_record(struct rotation *rotation, size_t episode, const struct set
 
 const char *rotation_doubtful_workload(const struct rotation *rotation) {
   FOR_EACH_WORKLOAD (at, rotation)
-    if (at->runs > 0 && !at->has_concluded)
+    if (at->has_ended && !at->has_concluded)
       return at->name;
   return NULL;
 }

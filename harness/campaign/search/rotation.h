@@ -11,7 +11,7 @@ struct rotation {
     const char *name;      /* A value of --workload */
     struct words left_out; /* The names in --leave-out that it has */
     int64_t runs, runs_in_episode[STRATEGY_EPISODES];
-    bool is_dropped, has_concluded;
+    bool is_dropped, has_ended, has_concluded; /* The counts include runs that have not ended. */
   } workloads[MODEL_COUNT];
   size_t count;          /* 0 if there is no choice */
   bool has_broken_locks; /* Even without faults, so the other workloads must not rely on them */
@@ -42,6 +42,8 @@ void rotation_choose(const struct rotation *rotation, size_t episode, struct set
  */
 bool rotation_drop_unsupported(struct rotation *rotation, const struct settings *settings,
                                const json_t *result);
+/* Adds 1 or -1 to the runs of a workload. */
+void rotation_count(struct rotation *rotation, size_t episode, const struct settings *settings, int change);
 void rotation_record(struct rotation *rotation, size_t episode, const struct settings *settings,
                      const json_t *result, bool is_conclusive);
 

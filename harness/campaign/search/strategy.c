@@ -61,6 +61,10 @@ void planned_run_free(struct planned_run *run) {
   bytes_free(&run->follow_ups);
 }
 
+static int64_t planned_ns(const struct strategy *strategy, size_t episode) {
+  return strategy->episodes[episode].spent_ns + strategy->episodes[episode].running_ns;
+}
+
 /* ---- Faults ---- */
 
 struct episode_faults {
@@ -155,7 +159,7 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, s
 static void set_follow_ups(const struct strategy *strategy, struct random *random, struct planned_run *run) {
   const struct episode *episode = &episodes[run->episode];
   const struct fault_pool *pool = &strategy->pool;
-  const bool is_first = episode->faults && strategy->episodes[run->episode].spent_ns == 0;
+  const bool is_first = episode->faults && planned_ns(strategy, run->episode) == 0;
   if (run->settings.follow_ups || run->has_crash_points || episode->strikes ||
       (!episode->follow_ups && (is_first || !random_chance(random, FOLLOW_UP_CHANCE))))
     return;
@@ -189,6 +193,7 @@ static int64_t await_failovers(const struct strategy *strategy, int64_t duration
           run->settings.cluster.system->reports_primary && !episode->strikes && !run->has_crash_points,
       .duration_ns = duration_ns,
       .left_ns = left_ns};
+  run->is_probe = request.goal && goal_needs_probe(request.goal);
   return pacing_apply(&strategy->pacing, &request, &run->settings);
 }
 
@@ -243,7 +248,7 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
  */
 static bool may_have_missed_primary(const struct strategy *strategy, size_t episode) {
   return episodes[episode].needs_primary && !strategy->settings->cluster.system->reports_primary &&
-         strategy->episodes[episode].spent_ns < 3 * episodes[episode].length * strategy->time_ns;
+         planned_ns(strategy, episode) < 3 * episodes[episode].length * strategy->time_ns;
 }
 
 /* The episodes share the time equally. One that awaits a probe, or that still covers new places, gets
@@ -254,17 +259,18 @@ static size_t choose_episode(const struct strategy *strategy) {
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
     const struct episode_state *state = &strategy->episodes[i];
     struct episode_faults found;
-    int64_t spent_ns = state->spent_ns;
-    if (!find_faults(strategy, &episodes[i], VARIATION_NONE, &found))
+    int64_t spent_ns = planned_ns(strategy, i);
+    const bool is_idle = state->running_ns == 0; /* Otherwise its next result may change what it needs. */
+    if (!find_faults(strategy, &episodes[i], VARIATION_NONE, &found) || (episodes[i].is_of_named && !is_idle))
       continue;
-    if (state->has_advanced || goal_needs_probe(&state->goal))
+    if (is_idle && (state->has_advanced || goal_needs_probe(&state->goal)))
       spent_ns /= 4;
     if (episodes[i].is_of_named || may_have_missed_primary(strategy, i))
       spent_ns = 0;
     if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
                                                             pool_kinds(&strategy->pool, &found.strikes)))
       spent_ns *= 3;
-    if (state->needs_replacement || state->goal.state == GOAL_URGENT)
+    if (is_idle && (state->needs_replacement || state->goal.state == GOAL_URGENT))
       return i;
     if (spent_ns < least_ns) {
       least_ns = spent_ns;
@@ -309,23 +315,28 @@ const char *strategy_doubtful_episode(const struct strategy *strategy) {
   return NULL;
 }
 
+static bool is_available(const struct strategy *strategy, enum variation variation) {
+  return strategy->variations[variation] == VARIATION_UNTRIED ||
+         strategy->variations[variation] == VARIATION_WORKS;
+}
+
 static void vary(const struct strategy *strategy, struct random *random, struct planned_run *run) {
   static const enum variation sizes[5] = {VARIATION_ONE_NODE, VARIATION_OTHER_SIZE};
   static const enum variation loads[6] = {VARIATION_FEW_CLIENTS, VARIATION_MANY_CLIENTS,
                                           VARIATION_SHORT_TIMEOUT, VARIATION_LONG_TIMEOUT};
   const struct episode *episode = &episodes[run->episode];
-  const bool is_first = episode->faults && strategy->episodes[run->episode].spent_ns == 0;
+  const bool is_first = episode->faults && planned_ns(strategy, run->episode) == 0;
   enum variation size = is_first ? VARIATION_NONE : sizes[random_below(random, ARRAY_SIZE(sizes))];
   enum variation load = is_first ? VARIATION_NONE : loads[random_below(random, ARRAY_SIZE(loads))];
   if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
     *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
   struct episode_faults found;
-  if (strategy->variations[size] != VARIATION_FAILS && find_faults(strategy, episode, size, &found) &&
+  if (is_available(strategy, size) && find_faults(strategy, episode, size, &found) &&
       variation_apply(size, &run->settings))
     run->size = size;
   /* The trials were made one by one, so two variations that needed one are not combined. */
-  if (strategy->variations[load] != VARIATION_FAILS &&
-      !(run->size != VARIATION_NONE && variation_needs_trial(load)) && variation_apply(load, &run->settings))
+  if (is_available(strategy, load) && !(run->size != VARIATION_NONE && variation_needs_trial(load)) &&
+      variation_apply(load, &run->settings))
     run->load = load;
 }
 
@@ -380,7 +391,9 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
     rate = SLOW_RATE * (double)(state->spent_ns == 0 ? 1 : 1 + random_below(&random, 3));
   if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
     rate = 1000;
-  else if (rate == 0 && settings->time_ns > strategy->time_ns)
+  else if (rate == 0 &&
+           (settings->time_ns > strategy->time_ns ||
+            (!pacing_has_fixed_load(settings) && settings->time_ns > 4 * scaled_ns(strategy, LOAD_MS))))
     rate = LONG_RUN_RATE;
   set_rate(settings, rate);
   return true;
@@ -398,6 +411,19 @@ struct settings strategy_trial(const struct strategy *strategy, enum variation v
 }
 
 /* ---- Results ---- */
+
+void strategy_reserve(struct strategy *strategy, const struct planned_run *run) {
+  strategy->episodes[run->episode].running_ns += run->settings.time_ns;
+  strategy->runs++;
+  rotation_count(&strategy->rotation, run->episode, &run->settings, 1);
+}
+
+void strategy_release(struct strategy *strategy, const struct planned_run *run) {
+  assert(strategy->episodes[run->episode].running_ns >= run->settings.time_ns);
+  strategy->episodes[run->episode].running_ns -= run->settings.time_ns;
+  strategy->runs--;
+  rotation_count(&strategy->rotation, run->episode, &run->settings, -1);
+}
 
 static bool has_missed(const json_t *result, const char *situation) {
   return !document_boolean(situations_find(json_object_get(result, "situations"), situation), "reached",
@@ -432,10 +458,14 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
     return;
   state->is_blind = !state->is_blind && !situations_find(json_object_get(result, "situations"), goal);
   pacing_record(&strategy->pacing, &strategy->episodes[episode_first_of_goal(run->episode)].goal, settings,
-                result, goal);
+                result, goal, run->is_probe);
 }
 
+/* A short search must still reach many episodes. In a long one, loads take two thirds of the time. */
 void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns) {
-  if (!pacing_has_fixed_load(strategy->settings))
-    strategy->time_ns = load_between(strategy->time_ns, overhead_ns, usual_load_ns(strategy, RUNS_USUAL / 2));
+  if (pacing_has_fixed_load(strategy->settings))
+    return;
+  strategy->time_ns = load_between(strategy->time_ns, overhead_ns, usual_load_ns(strategy, RUNS_USUAL / 2));
+  strategy->time_ns =
+      load_between(strategy->time_ns, 2 * overhead_ns + NS_PER_S, strategy->settings->search_ns / RUNS_USUAL);
 }

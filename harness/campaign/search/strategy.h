@@ -20,15 +20,21 @@ struct strategy {
   struct rotation rotation;
   struct pacing pacing;
   struct episode_state {
-    int64_t spent_ns; /* The sum of its loads; inconclusive ones count twice */
-    int64_t doubts;   /* Its runs that were inconclusive although their faults had an effect */
+    int64_t spent_ns;   /* The sum of its loads; inconclusive ones count twice */
+    int64_t running_ns; /* Likewise, of those that have not ended */
+    int64_t doubts;     /* Its runs that were inconclusive although their faults had an effect */
     int64_t conclusive;
     bool needs_replacement;
     bool has_advanced; /* Its last run covered new places. */
     bool is_blind;     /* Its last run could not tell whether there was a failover. */
     struct failover_goal goal;
   } episodes[STRATEGY_EPISODES];
-  enum variation_state { VARIATION_UNTRIED, VARIATION_WORKS, VARIATION_FAILS } variations[VARIATIONS];
+  enum variation_state {
+    VARIATION_UNTRIED,
+    VARIATION_ON_TRIAL,
+    VARIATION_WORKS,
+    VARIATION_FAILS
+  } variations[VARIATIONS];
   int64_t runs;
   size_t pending_named;    /* The size of pool_pending_named() before the last run of those faults */
   bool has_given_up_named; /* Such a run has not made it smaller. */
@@ -44,7 +50,7 @@ struct planned_run {
   struct settings settings;
   size_t episode;
   const char *name;
-  bool has_crash_points;
+  bool has_crash_points, is_probe;
   enum variation size, load;
   struct bytes faults, pace, follow_ups;
 };
@@ -59,10 +65,14 @@ void planned_run_free(struct planned_run *run);
 /* Returns the settings for the trial of a variation. */
 struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed);
 
+/* Call the first when a run starts and the second when it has ended, so that simultaneous runs differ. */
+void strategy_reserve(struct strategy *strategy, const struct planned_run *run);
+void strategy_release(struct strategy *strategy, const struct planned_run *run);
+
 void strategy_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
                      bool is_conclusive);
 
-/* Lengthens the loads if a run takes long to start and end. */
+/* Lengthens the loads if a run takes long to start and end. `overhead_ns` is the mean of that time. */
 void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns);
 
 /* Returns true once each possible episode has had a run. */

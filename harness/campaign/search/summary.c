@@ -208,9 +208,8 @@ static const char *decide(const struct search *search, const json_t *situations,
     bytes_append_format(text, " The search stopped, because %s.", search->failure);
   else if (findings_count_new(&search->findings) > 0)
     return "invalid";
-  else if (search->run_with_crash)
-    bytes_append_format(text, " Inconclusive: a node crashed in %s, where the test itself failed too.",
-                        search->run_with_crash);
+  else if (search->undecided.size > 0)
+    bytes_append_format(text, " Inconclusive: %s", (const char *)search->undecided.data);
   else if (workload)
     bytes_append_format(text, " Inconclusive: every run of the workload %s tested too little or failed.",
                         workload);
@@ -229,8 +228,8 @@ static const char *decide(const struct search *search, const json_t *situations,
   if (search->is_out_of_space ||
       (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done)))
     return NULL;
-  return !search->run_with_crash && series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous"
-                                                                                            : "unknown";
+  return search->undecided.size == 0 && series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous"
+                                                                                                : "unknown";
 }
 
 static void append_counts(const struct search *search, struct bytes *text) {
@@ -337,6 +336,10 @@ static json_t *search_summary(const struct search *search) {
                 time_seconds_since(search->began_ns), "findings", findings_json(search), "situations",
                 situations, "faults", faults_json(pool), "faults_excluded", take_text(&list), "settings",
                 search->tried_settings, "failed_variations", search->failed_variations));
+  json_object_set_new(summary, "time",
+                      json_pack("{s:f, s:f, s:f}", "runs_seconds", (double)search->runs_ns / 1e9,
+                                "load_seconds", (double)search->load_ns / 1e9, "shrinking_seconds",
+                                (double)search->shrinking_ns / 1e9));
   json_object_set(summary, "faults_unavailable", search->unavailable);
   if (search->strategy.pacing.failover_ns > 0)
     document_set(summary, "failover_ms", search->strategy.pacing.failover_ns / NS_PER_MS);

@@ -1,0 +1,65 @@
+#include "harness/campaign/jobs/capacity.h"
+
+#include <math.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+
+#define SHARE 0.7 /* Runs have peaks, such as their start and their check. */
+#define GROWTH_MAX 3
+#define CORES_PER_RUN_MIN 0.05
+#define PERIOD_MIN_NS (3 * NS_PER_S)
+
+int64_t capacity_of(const struct usage *usage) {
+  const double each = fmax(usage->cores_per_run, CORES_PER_RUN_MIN);
+  double runs = usage->runs + (SHARE * usage->cores - usage->busy) / each;
+  runs = fmin(runs, SHARE * usage->quota / each);
+  runs = fmin(runs, SHARE * usage->memory / fmax(usage->memory_per_run, 1));
+  return (int64_t)fmax(1, fmin(runs, GROWTH_MAX * ceil(usage->runs)));
+}
+
+static double seconds_of_children(void) {
+  struct rusage used = {0};
+  getrusage(RUSAGE_CHILDREN, &used);
+  return (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+         (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
+}
+
+static void begin_period(struct capacity *capacity) {
+  capacity->began_ns = capacity->sampled_ns = time_monotonic_ns();
+  capacity->running_ns = 0;
+  capacity->times = processor_ticks();
+  capacity->least_memory = capacity->memory;
+  capacity->most_runs = 1;
+}
+
+void capacity_begin(struct capacity *capacity) {
+  *capacity = (struct capacity){.memory = memory_available(), .earlier_seconds = seconds_of_children()};
+  begin_period(capacity);
+}
+
+void capacity_sample(struct capacity *capacity, size_t runs) {
+  const int64_t now_ns = time_monotonic_ns();
+  const uint64_t memory = memory_available();
+  capacity->running_ns += (now_ns - capacity->sampled_ns) * (int64_t)runs;
+  capacity->sampled_ns = now_ns;
+  capacity->least_memory = MIN(capacity->least_memory, memory);
+  capacity->most_runs = MAX(capacity->most_runs, runs);
+}
+
+int64_t capacity_review(struct capacity *capacity, int64_t run_ns) {
+  const int64_t period_ns = capacity->sampled_ns - capacity->began_ns;
+  const struct processor_ticks now = processor_ticks(), *before = &capacity->times;
+  capacity->ended_ns += run_ns;
+  if (period_ns < PERIOD_MIN_NS || now.all <= before->all)
+    return 0;
+  const struct usage usage = {
+      .runs = (double)capacity->running_ns / (double)period_ns,
+      .cores = now.cores,
+      .busy = now.cores * (1 - ((double)now.idle - (double)before->idle) / (double)(now.all - before->all)),
+      .quota = cgroup_processor_limit("/proc/self/cgroup", "/sys/fs/cgroup"),
+      .cores_per_run = (seconds_of_children() - capacity->earlier_seconds) * 1e9 / (double)capacity->ended_ns,
+      .memory = fmin((double)capacity->memory, (double)memory_limit()),
+      .memory_per_run = (double)(capacity->memory - capacity->least_memory) / (double)capacity->most_runs};
+  begin_period(capacity);
+  return capacity_of(&usage);
+}

@@ -1,0 +1,387 @@
+/* runs.c: starts the runs and trials of a search, and records their results. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "harness/campaign/jobs/overload.h"
+#include "harness/campaign/search/control.h"
+#include "harness/campaign/search/internal.h"
+#include "harness/common/stops.h"
+#include "harness/judge/features/features.h"
+#include "harness/report/summary.h"
+
+#define FAILURES_IN_ROW_MAX 5
+#define CONTROLS_MAX 2
+#define OVERRUN_PART 3 /* Repeats may exceed the budget by this part of it. */
+
+/* The context of a job. */
+struct task {
+  void (*conclude)(struct search *search, struct task *task, json_t *result);
+  struct settings settings;
+  const char *episode;
+  int64_t elapsed_ns;
+  bool has_added;           /* Its wrong data is among the findings, although it awaits a repeat. */
+  struct planned_run run;   /* A control keeps it, because its settings point into it. */
+  enum variation variation; /* VARIATION_NONE unless it is a trial */
+  json_t *trial;            /* The failed trial that this one examines */
+  bool keeps_trial;
+  char *controlled, *schedule; /* For a control: the run, and its schedule with kills */
+  int controls;
+};
+
+/* ---- Seeds ---- */
+
+static int64_t next_seed(const struct search *search) {
+  const struct settings *settings = search->settings;
+  if (json_array_size(search->spare_seeds) > 0)
+    return json_integer_value(json_array_get(search->spare_seeds, 0));
+  return (settings->seeds ? (int64_t)settings->first_seed : settings->seed) + search->seeds_taken;
+}
+
+static int64_t take_seed(struct search *search) {
+  const int64_t seed = next_seed(search);
+  if (json_array_remove(search->spare_seeds, 0) != 0)
+    search->seeds_taken++;
+  return seed;
+}
+
+bool search_has_seeds(const struct search *search) {
+  return !search->settings->seeds || (uint64_t)next_seed(search) <= search->settings->last_seed;
+}
+
+/* ---- Tasks ---- */
+
+/* Moves a task into a new job, and leaves it without anything to free. */
+static void launch(struct search *search, struct task *given, const char *title) {
+  struct task *task = xmalloc(sizeof *task);
+  *task = *given;
+  *given = (struct task){0};
+  struct settings *settings = &task->settings;
+  const int64_t elapsed_s = (time_monotonic_ns() - search->began_ns) / NS_PER_S;
+  const int64_t budget_s = settings->search_ns / NS_PER_S;
+  settings->required = (struct flag_list){0}; /* The search as a whole must meet --require. */
+  if (!settings->crashes_name && !settings->cluster.system->traits.exits_cleanly &&
+      !settings->cluster.system->external)
+    settings->crashes_name = "panic";
+  char *command = settings_command(settings), name[120];
+  fprintf(search->series.out, "[%" PRId64 ":%02d of %" PRId64 ":%02d] %s: %s\n", elapsed_s / 60,
+          (int)(elapsed_s % 60), budget_s / 60, (int)(budget_s % 60), title, command);
+  fflush(search->series.out);
+  free(command);
+  snprintf(name, sizeof name, "seed %" PRId64 " (%s)", settings->seed, title);
+  jobs_add_run(&search->series.jobs, settings, name)->context = task;
+}
+
+static void note_setting(struct search *search, const char *name, json_t *value) {
+  if (!json_object_get(search->tried_settings, name))
+    json_object_set_new(search->tried_settings, name, json_array());
+  json_t *values = json_object_get(search->tried_settings, name);
+  size_t at = 0;
+  while (at < json_array_size(values) &&
+         json_number_value(json_array_get(values, at)) < json_number_value(value))
+    at++;
+  if (!json_equal(json_array_get(values, at), value))
+    json_array_insert(values, at, value);
+  json_decref(value);
+}
+
+/* A known violation must not turn a run that tested nothing into evidence. But wrong data is evidence in
+ * itself, and a system that stays down explains why situations were missed. */
+static bool is_conclusive(const json_t *result) {
+  struct judgement judgement = result_judgement(result);
+  const bool needs_situations =
+      !result_violates(result, CHECK_LIVENESS) && !result_violates(result, CHECK_FINAL_READ);
+  bool has_doubt = false;
+  FOR_EACH_ENTRY (entry, &judgement)
+    has_doubt |= entry->status == IS_UNDECIDED || (entry->is_essential && needs_situations);
+  judgement_free(&judgement);
+  return (!has_doubt || result_violates(result, CHECK_HISTORY)) && document_integer(result, "ok", 0) > 0;
+}
+
+static void record(struct search *search, const struct task *task, json_t *result) {
+  const struct settings *settings = &task->settings;
+  struct series *series = &search->series;
+  const enum run_class class = result_verdict(result);
+  series_print_run(series, settings->seed, result);
+  bool keeps = class == RUN_INVALID ? search_add_violations(search, result, 0, task->episode)
+                                    : series->counts[class] < RUNS_KEPT;
+  if (class == RUN_VACUOUS && document_integer(json_object_get(result, "final_read"), "unread", 0) > 0)
+    keeps |= search->runs_with_unread++ < RUNS_KEPT;
+  keeps |= caveats_add_up(series->caveats, result);
+  if (!keeps)
+    search_discard(search, result);
+  summary_add_to_junit(settings, result, task->elapsed_ns);
+  series_add(series, settings->seed, result, is_conclusive(result));
+  if (is_conclusive(result)) {
+    pool_count(&search->strategy.pool, result, class == RUN_VALID);
+    note_setting(search, "nodes", json_integer(settings->cluster.nodes));
+    note_setting(search, "clients", json_integer(settings->clients));
+    note_setting(search, "rate", json_real(settings->rate));
+    note_setting(search, "request_timeout_ns", json_integer(settings->request_timeout_ns));
+    note_setting(search, "time_ns", json_integer(settings->time_ns));
+  } else {
+    search->inconclusive++;
+  }
+  const bool has_failed =
+      class == RUN_FAILED || (class != RUN_INVALID && document_integer(result, "ok", 0) == 0);
+  search->failures_in_row = has_failed ? search->failures_in_row + 1 : 0;
+  if (search->failure)
+    return;
+  if (series->done == 1 && document_integer(result, "ok", 0) == 0)
+    search->failure = "the first run reported no successful operation";
+  else if (search->failures_in_row == FAILURES_IN_ROW_MAX)
+    search->failure = "five runs in a row failed";
+}
+
+/* ---- Trials ---- */
+
+/* A system that does not serve under a variation may just not support it. Any other violation counts. */
+#define CHECKS_OF_SERVICE (1u << CHECK_LIVENESS | 1u << CHECK_CALM)
+static bool passes_trial(const json_t *result) {
+  return is_conclusive(result) && !result_violates(result, CHECK_LIVENESS) &&
+         !result_violates(result, CHECK_CALM);
+}
+
+/* A trial counts as a run only if it has a finding. */
+static void record_trial(struct search *search, struct task *task, json_t *result) {
+  if (task->settings.seed == next_seed(search))
+    take_seed(search);
+  record(search, task, result);
+}
+
+static void drop_variation(struct search *search, enum variation variation, const json_t *result) {
+  fprintf(search->series.out, "  continuing without %s: %s\n", variation_name(variation),
+          shown(document_string(result, "sentence", ""))); /* The summary has the details. */
+  json_array_append_new(search->failed_variations,
+                        json_pack("{s:s, s:s, s:s, s:s}", "name", variation_name(variation), "sentence",
+                                  as_utf8(result_reason(result).text), "run",
+                                  document_string(result, "run", ""), "command",
+                                  document_string(result, "command", "")));
+}
+
+/* A limit on connections leaves some clients served, and an overloaded system responds within a longer
+ * timeout. If neither explains a failed trial of many clients, this run shows a hang. */
+static void conclude_longer_trial(struct search *search, struct task *task, json_t *result) {
+  const json_t *read = json_object_get(result, "final_read");
+  const int64_t items = document_integer(read, "items", 0);
+  const bool was_silent = items > 0 ? document_integer(read, "unread", 0) == items
+                                    : document_integer(result, "longest_gap_ms", 0) * NS_PER_MS >=
+                                          task->settings.request_timeout_ns;
+  const bool has_hung =
+      was_silent && !passes_trial(result) && document_integer(result, "ok", 0) > 0 && stops_count() == 0;
+  search->has_hung = has_hung && !result_violates(result, CHECK_LIVENESS);
+  if (has_hung || (passes_trial(result) && result_is_invalid(result)))
+    record_trial(search, task, result);
+  else if (!search_add_violations(search, result, CHECKS_OF_SERVICE, task->episode))
+    search_discard(search, result);
+  if (!has_hung)
+    drop_variation(search, task->variation, task->trial);
+  else if (!task->keeps_trial)
+    search_discard(search, task->trial);
+}
+
+static void conclude_trial(struct search *search, struct task *task, json_t *result) {
+  const bool works = passes_trial(result),
+             keeps = !works && search_add_violations(search, result, CHECKS_OF_SERVICE, task->episode);
+  search->strategy.variations[task->variation] = works ? VARIATION_WORKS : VARIATION_FAILS;
+  if (search->is_out_of_space || (works && result_is_invalid(result))) {
+    record_trial(search, task, result);
+  } else if (works || stops_count() > 0) {
+    if (!keeps)
+      search_discard(search, result);
+  } else if (task->variation == VARIATION_MANY_CLIENTS) {
+    task->settings.request_timeout_ns *= task->settings.clients / search->settings->clients;
+    task->settings.live_within_ns += 2 * task->settings.request_timeout_ns;
+    task->conclude = conclude_longer_trial;
+    task->trial = json_incref(result);
+    task->keeps_trial = keeps;
+    launch(search, task, "trial of many clients with a longer timeout");
+  } else {
+    drop_variation(search, task->variation, result);
+  }
+}
+
+static void launch_trial(struct search *search, enum variation variation) {
+  char title[100];
+  snprintf(title, sizeof title, "trial of %s", variation_name(variation));
+  search->strategy.variations[variation] = VARIATION_ON_TRIAL;
+  launch(search,
+         &(struct task){conclude_trial, strategy_trial(&search->strategy, variation, next_seed(search)),
+                        "trial", .variation = variation},
+         title);
+}
+
+/* ---- Planned runs and their controls ---- */
+
+/* A system that survives kills need not keep files, or write any while it recovers. */
+static bool drop_placeless(struct search *search, const struct planned_run *run, const json_t *result) {
+  struct fault_pool *pool = &search->strategy.pool;
+  const json_t *points = json_object_get(result, CRASH_POINTS);
+  if (!run->has_crash_points || result_verdict(result) != RUN_VACUOUS || !points ||
+      document_integer(result, "ok", 0) == 0 || document_integer(points, "covered", 0) > 0 ||
+      pool_select(pool, run->settings.nemesis, pool_was_injected).count > 0)
+    return false;
+  return pool_note_lack(pool, run->settings.nemesis,
+                        "the nodes changed no file in $DATA while a crash point waited");
+}
+
+static bool awaits_kills(const struct search *search, const char *run) {
+  for (const struct finding *at = search->findings.first; at; at = at->next)
+    if (finding_is_new(at) && document_is(at->document, "run", run) &&
+        findings_await_kills(&search->findings, &at->key))
+      return true;
+  return false;
+}
+
+static void conclude_control(struct search *search, struct task *task, json_t *result);
+
+/* If a known finding under kills may explain a violation under power losses, repeats the run with kills. */
+static void launch_control(struct search *search, struct task *task) {
+  struct error error = {0};
+  if (task->controls++ == CONTROLS_MAX || stops_count() > 0 || !awaits_kills(search, task->controlled))
+    return;
+  task->schedule = task->schedule ?: control_write_schedule(task->controlled, &error);
+  if (!task->schedule) {
+    fprintf(stderr, "assay run: warning: %s\n", error.message);
+    return;
+  }
+  task->settings = settings_with_only(&task->settings, task->schedule);
+  task->settings.seed = take_seed(search);
+  task->conclude = conclude_control;
+  task->episode = "control with kills";
+  launch(search, task, task->episode);
+}
+
+static void conclude_control(struct search *search, struct task *task, json_t *result) {
+  record(search, task, result);
+  launch_control(search, task);
+}
+
+/* A run that waited in vain for recovery says nothing about the time of a start. */
+static void note_overhead(struct search *search, const struct task *task, const json_t *result) {
+  const int64_t overhead_ns = task->elapsed_ns - task->settings.time_ns;
+  if (overhead_ns <= 0)
+    return;
+  if (search->overhead_ns == 0 || overhead_ns < search->overhead_ns)
+    search->overhead_ns = overhead_ns;
+  if (is_conclusive(result) && !result_violates(result, CHECK_LIVENESS)) {
+    search->overheads_ns += overhead_ns;
+    search->overheads++;
+    strategy_note_overhead(&search->strategy, search->overheads_ns / search->overheads);
+  }
+}
+
+static void return_seed(struct search *search, const struct task *task, json_t *result) {
+  json_array_append_new(search->spare_seeds, json_integer(task->settings.seed));
+  search_discard(search, result);
+}
+
+static void conclude_planned(struct search *search, struct task *task, json_t *result) {
+  const struct planned_run *run = &task->run;
+  const int64_t covered = document_integer(search->series.crash_points, "covered", 0);
+  strategy_release(&search->strategy, run);
+  if (strcmp(search->settings->cluster.provider_name, "host") != 0 &&
+      !run->has_crash_points) /* The user chose the former, and not the latter. */
+    json_object_update(search->unavailable, json_object_get(result, "faults_unavailable"));
+  /* A simultaneous run may have found the same lack first. */
+  const bool has_lack = pool_note_lacks(&search->strategy.pool, result) ||
+                        pool_select(&search->strategy.pool, run->settings.nemesis, pool_is_lacking).count > 0;
+  if ((has_lack && result_verdict(result) == RUN_VACUOUS) || drop_placeless(search, run, result)) {
+    fprintf(search->series.out, "  continuing with other faults: %s\n",
+            shown_lines(result_reason(result).text));
+    return_seed(search, task, result);
+  } else if (rotation_drop_unsupported(&search->strategy.rotation, &run->settings, result)) {
+    fprintf(search->series.out, "  continuing without the workload %s, which the mount does not support\n",
+            run->settings.workload);
+    features_add_up(search->series.features, json_object_get(result, "features"));
+    return_seed(search, task, result);
+  } else {
+    strategy_record(&search->strategy, run, result, is_conclusive(result));
+    record(search, task, result);
+    note_overhead(search, task, result);
+    search->load_ns +=
+        MIN(task->settings.time_ns, task->elapsed_ns) * (document_integer(result, "ok", 0) > 0);
+    search->strategy.episodes[run->episode].has_advanced =
+        document_integer(search->series.crash_points, "covered", 0) > covered;
+    task->controlled = xstrdup(document_string(result, "run", ""));
+    launch_control(search, task);
+  }
+}
+
+void search_launch_next(struct search *search) {
+  struct task task = {conclude_planned};
+  struct planned_run *run = &task.run;
+  if (!strategy_draw(&search->strategy, next_seed(search), search_time_left_ns(search) - search->overhead_ns,
+                     run)) {
+    search->failure = "none of the faults can be injected";
+  } else if (search->strategy.variations[run->size] == VARIATION_UNTRIED) {
+    launch_trial(search, run->size);
+  } else if (search->strategy.variations[run->load] == VARIATION_UNTRIED) {
+    launch_trial(search, run->load);
+  } else {
+    take_seed(search);
+    strategy_reserve(&search->strategy, run);
+    task.settings = run->settings;
+    task.episode = run->name;
+    if (run->has_crash_points && search->series.crash_points)
+      task.settings.places = search->summary_path;
+    launch(search, &task, run->name);
+  }
+  planned_run_free(run);
+}
+
+/* ---- Results ---- */
+
+static bool has_new_doubt(const struct search *search, const json_t *result) {
+  json_t *violations = class_split(result, 0), *violation;
+  bool has = false;
+  size_t i;
+  json_array_foreach(violations, i, violation) {
+    const struct finding_key key = finding_key_of(violation);
+    has |= overload_effect_of(violation) != OVERLOAD_NONE && !findings_cover(&search->findings, &key);
+  }
+  json_decref(violations);
+  return has;
+}
+
+/* An inconclusive run is replaced anyway. But failures end a search, and a failed trial narrows it. */
+enum job_review search_review(void *context, struct job *job) {
+  struct search *search = context;
+  struct task *task = job->context;
+  const json_t *result = job->result;
+  const bool has_failed =
+      task->variation != VARIATION_NONE
+          ? !passes_trial(result)
+          : result_verdict(result) == RUN_FAILED ||
+                (document_integer(result, "ok", 0) == 0 && !document_boolean(result, "refused", false));
+  if (!has_failed && !has_new_doubt(search, result))
+    return JOB_ACCEPT;
+  const int64_t overrun_ns = -search_time_left_ns(search);
+  if (search->failure || stops_count() > 0 ||
+      overrun_ns > MAX(search->settings->search_ns / OVERRUN_PART, 3 * job->elapsed_ns))
+    return JOB_DOUBT;
+  if (!task->has_added && result_is_invalid(result)) {
+    json_t *certain = json_copy(job->result);
+    overload_doubt(certain, NULL);
+    search_add_violations(search, certain, 0, task->episode);
+    json_decref(certain);
+    task->has_added = true;
+  }
+  return JOB_REPEAT;
+}
+
+void search_take_result(struct search *search) {
+  struct job *job = jobs_take(&search->series.jobs, NULL);
+  struct task *task = job->context;
+  task->elapsed_ns = job->elapsed_ns;
+  search->runs_ns += job->elapsed_ns;
+  search_note_trouble(search, job->result);
+  task->conclude(search, task, job->result);
+  planned_run_free(&task->run);
+  json_decref(task->trial);
+  free(task->controlled);
+  free(task->schedule);
+  free(task);
+  job_free(job);
+}
