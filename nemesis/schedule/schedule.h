@@ -46,7 +46,8 @@ struct present {
    * failed. */
   struct error failed;
   bool ends;                                   /* The heal is still in progress. */
-  struct aim_number evidence[AIM_NUMBERS_MAX]; /* The fault's effects, measured before the heal. */
+  /* The fault's effects, measured before the heal: its own, and then those on the servers. */
+  struct aim_number evidence[2 * AIM_NUMBERS_MAX];
   size_t evidence_count;
   int64_t heal_began_ns;
   bool stuck;           /* An attempt to heal the fault has failed. */
