@@ -4,13 +4,19 @@ description: Test a replicated service for linearizability under faults, or chec
 
 inputs:
   system:
-    description: The directory that describes your system, or the name of a shipped system. Omit it with `histories`, `--s3` or `--dir`.
+    description: The directory that describes your system, or the name of a shipped system. Omit it with `histories`, `merge`, `--s3` or `--dir`.
     default: ""
   for:
     description: The time budget of a search, such as `30m`. It varies the faults and settings, and fails only for new findings.
     default: ""
   seeds:
     description: A seed or a range of seeds. Each seed is one run. The default is `1..3`, or random seeds with `for`.
+    default: ""
+  shard:
+    description: This job's part of the search, such as `2/4`. Its results are then always uploaded.
+    default: ""
+  merge:
+    description: The downloaded artifacts of all shards, one path or glob pattern per line. The job gives their common verdict.
     default: ""
   histories:
     description: History files to check, one path or glob pattern per line.
@@ -30,7 +36,7 @@ inputs:
       (only on GitHub-hosted runners).
     default: auto
   artifact-name:
-    description: The name of the artifact that is uploaded after a failure. The default is unique.
+    description: The name of the artifact that is uploaded after a failure, or for a shard. The default is unique.
     default: ""
   with-cores:
     description: Whether the artifact includes core dumps, `true` or `false`. They hold the job's environment, with its secrets.
@@ -65,6 +71,8 @@ runs:
         INPUT_SYSTEM: ${{ inputs.system }}
         INPUT_FOR: ${{ inputs.for }}
         INPUT_SEEDS: ${{ inputs.seeds }}
+        INPUT_SHARD: ${{ inputs.shard }}
+        INPUT_MERGE: ${{ inputs.merge }}
         INPUT_HISTORIES: ${{ inputs.histories }}
         INPUT_ARGUMENTS: ${{ inputs.arguments }}
         INPUT_PACKAGES: ${{ inputs.packages }}
@@ -104,12 +112,14 @@ runs:
         INPUT_SYSTEM: ${{ inputs.system }}
         INPUT_FOR: ${{ inputs.for }}
         INPUT_SEEDS: ${{ inputs.seeds }}
+        INPUT_SHARD: ${{ inputs.shard }}
+        INPUT_MERGE: ${{ inputs.merge }}
         INPUT_HISTORIES: ${{ inputs.histories }}
         INPUT_ARGUMENTS: ${{ inputs.arguments }}
         INPUT_PREPARE_RUNNER: ${{ inputs.prepare-runner }}
         INPUT_WITH_CORES: ${{ inputs.with-cores }}
 
-    # The last two steps also run in a job that is cancelled or times out.
+    # The last three steps also run in a job that is cancelled or times out.
     - id: finish
       name: Complete the report
       if: always()
@@ -120,6 +130,13 @@ runs:
 
     - name: Upload the failures
       if: always() && steps.test.outputs.results != '' && steps.finish.outputs.verdict != 'valid'
+      uses: actions/upload-artifact@v6
+      with:
+        name: ${{ inputs.artifact-name || steps.test.outputs.artifact-name }}
+        path: ${{ steps.test.outputs.results }}
+
+    - name: Upload a shard that has passed
+      if: always() && inputs.shard != '' && steps.finish.outputs.verdict == 'valid'
       uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact-name || steps.test.outputs.artifact-name }}

@@ -68,8 +68,8 @@ harness_sources(run/runner children.c commands.c listening.c marks.c probing.c r
 harness_sources(campaign rerun.c series.c)
 harness_sources(campaign/jobs capacity.c jobs.c overload.c)
 harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)
-harness_sources(campaign/search control.c episodes.c findings.c kinds.c known.c pacing.c pool.c report.c rotation.c runs.c
-  search.c strategy.c summary.c variations.c violations.c)
+harness_sources(campaign/search control.c earlier.c episodes.c findings.c identity.c kinds.c known.c merge.c pacing.c pool.c
+  report.c rotation.c runs.c search.c strategy.c summary.c variations.c violations.c)
 harness_sources(master masters.c)
 harness_sources(master/admin admin.c backup.c journal.c mount.c report.c)
 harness_sources(master/bench bench.c cases.c checker.c histogram.c load.c machine.c master.c report.c scale.c schedule.c work.c)
@@ -79,8 +79,8 @@ harness_sources(master/cluster cluster.c status.c)
 harness_sources(master/compare compare.c gaps.c)
 harness_sources(master/data client.c files.c)
 harness_sources(master/fs batch.c data.c explain.c fs.c get.c ls.c persist.c put.c)
-harness_sources(cli anomalies.c check.c compress.c doctor.c explain.c export.c judge.c list.c mask.c prune.c replay.c report.c
-  run.c run_flags.c shrink.c values.c)
+harness_sources(cli anomalies.c check.c compress.c doctor.c explain.c export.c judge.c list.c mask.c merge.c prune.c replay.c
+  report.c run.c run_flags.c shrink.c values.c)
 harness_sources(cli/system new.c system.c try.c try_files.c)
 if(ASSAY_BUGS)
   harness_sources(master/bugs findings.c processes.c reason.c simulator.c)

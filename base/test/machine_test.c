@@ -1,4 +1,4 @@
-/* Tests the memory limits of both versions of cgroups, on a copy of their files. */
+/* Tests the limits of both versions of cgroups, on a copy of their files. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -30,5 +30,15 @@ Test(machine, the_least_limit_of_a_cgroup_and_its_ancestors_counts) {
   cr_assert_eq(limit_of("0::/\n"), 7000);
   cr_assert_eq(limit_of("5:cpu:/a\n4:memory:/docker/1\n0::/a\n"), 3000);
   cr_assert_eq(cgroup_memory_limit("absent", "."), UINT64_MAX);
+  cr_assert_eq(mkdir("cpu", 0700), 0);
+  save("a/b/cpu.max", "max 100000\n");
+  save("cpu/cpu.cfs_quota_us", "-1\n");
+  save("cpu/cpu.cfs_period_us", "100000\n");
+  save("self", "5:cpu,cpuacct:/\n0::/a/b\n");
+  cr_assert_gt(cgroup_processor_limit("self", "."), 1e9);
+  save("a/cpu.max", "250000 100000\n");
+  cr_assert_float_eq(cgroup_processor_limit("self", "."), 2.5, 1e-9);
+  save("cpu/cpu.cfs_quota_us", "50000\n");
+  cr_assert_float_eq(cgroup_processor_limit("self", "."), 0.5, 1e-9);
   cr_assert_eq(scratch_directory_remove(directory), 0);
 }

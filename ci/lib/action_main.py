@@ -93,7 +93,8 @@ def report(work: Path, status: int, ending: str) -> Outcome:
     if request.arguments:  # The rest of the summary is from masked text.
         mask_in_place(request.assay, results / "summary.md")
     lines = files.split_lines(files.read_text(results / "summary.md"))
-    kept = [row for row in outcome.failed if row.path]
+    is_merge = outcome.search and not request.makes_runs  # The shards have uploaded their runs.
+    kept = [row for row in outcome.failed if row.path and not is_merge]
     if request.makes_runs:
         lost = pack_runs(request.assay, kept, results, request.with_cores)
     else:

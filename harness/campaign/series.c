@@ -107,6 +107,23 @@ void series_add(struct series *series, int64_t seed, json_t *result, bool is_evi
     document_print(json_incref(result));
 }
 
+void series_absorb(struct series *series, const json_t *summary) {
+  json_t *row;
+  size_t i;
+  situations_add_up(series->situations, json_object_get(summary, "situations"));
+  crash_points_add_up(&series->crash_points, json_object_get(summary, CRASH_POINTS), true);
+  json_array_foreach(json_object_get(series->crash_points, "places"), i, row) json_object_del(row, "avoided");
+  count_places(series);
+  features_add_up(series->features, json_object_get(summary, "features"));
+  json_array_foreach(json_object_get(summary, "caveats"), i, row) {
+    json_t *sum = situations_find(series->caveats, document_string(row, "name", ""));
+    if (sum)
+      document_set(sum, "runs", document_integer(sum, "runs", 0) + document_integer(row, "runs", 0));
+    else
+      json_array_append_new(series->caveats, json_copy(row));
+  }
+}
+
 static void decide_whether_to_stop(struct series *series, const json_t *result) {
   const bool invalid = result_verdict(result) == RUN_INVALID;
   series->interrupted |=

@@ -43,6 +43,9 @@ void series_print_run(struct series *series, int64_t seed, const json_t *result)
 /* Counts a run, and also its situations if `is_evidence`. Prints the result for --json. */
 void series_add(struct series *series, int64_t seed, json_t *result, bool is_evidence);
 
+/* Adds the situations, places, features and caveats of another summary, but not its runs. */
+void series_absorb(struct series *series, const json_t *summary);
+
 /* Appends ": 1 invalid, 2 valid." */
 void series_append_counts(const struct series *series, struct bytes *text);
 void series_print_situations(FILE *out, const json_t *situations);

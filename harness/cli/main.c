@@ -20,6 +20,7 @@ static const char summary[] =
 
 static const struct command commands[] = {
     {"run", "test a cluster, an S3 store, a mount or a database", run_command, "to test a system"},
+    {"merge", "give one verdict for the shards of a search", merge_command},
     {"system", "list the shipped systems, or describe and try your own", system_command},
     {"doctor", "show which faults work on this machine, and how to get more", doctor_command},
     {"nemesis", "list the faults, or inject them without a test", nemesis_command},

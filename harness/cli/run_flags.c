@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/manual/manual.h"
 #include "harness/campaign/search/rotation.h"
@@ -64,6 +65,12 @@ static int parse_flags(struct settings *s, int argc, char **argv) {
                     0,
                     0};
   flags[count++] = JOBS_FLAG(&s->jobs_name);
+  flags[count++] = FLAG(
+      "shard", FLAG_STRING, &s->shard_name, "K/N",
+      "do part K of a search that N machines share; assay merge joins the parts (docs/reference/parallel.md)",
+      0, 0);
+  flags[count++] = FLAG("continue", FLAG_STRING, &s->earlier, "FILE",
+                        "search first where the search with this summary has not", 0, 0);
   flags[count++] = FLAG("verbose", FLAG_BOOL, &s->verbose, NULL,
                         "print the tables of a single run even if it passes", 0, 0);
   flags[count++] = JUNIT_FLAG(&junit_path);
@@ -237,8 +244,11 @@ static int choose_faults(struct settings *s, struct error *error) {
 }
 
 static int check_seeds(struct settings *s, struct error *error) {
-  if (s->known && s->search_ns == 0)
-    return error_set(error, ERR_BAD_INPUT, "--known applies only to a search: add --for, as in --for 10m");
+  if ((s->known || s->earlier || s->shard_name) && s->search_ns == 0)
+    return error_set(error, ERR_BAD_INPUT, "--%s applies only to a search: add --for, as in --for 10m",
+                     s->known     ? "known"
+                     : s->earlier ? "continue"
+                                  : "shard");
   if (s->search_ns > 0 && s->delegated)
     return error_set(error, ERR_BAD_INPUT,
                      "--for needs its runs on this machine: use --seeds with the provider vagrant");
@@ -247,6 +257,23 @@ static int check_seeds(struct settings *s, struct error *error) {
   if (s->seed >= 0)
     return error_set(error, ERR_BAD_INPUT, "--seeds cannot be combined with --seed");
   return seed_range_parse(s->seeds, SEED_LIMIT, &s->first_seed, &s->last_seed, error);
+}
+
+static int check_shard(struct settings *s, struct error *error) {
+  if (!s->shard_name)
+    return 0;
+  char *slash, *end = NULL;
+  s->shard = strtoll(s->shard_name, &slash, 10);
+  s->shards = *slash == '/' ? strtoll(slash + 1, &end, 10) : 0;
+  if (!end || *end != '\0' || s->shard < 1 || s->shard > s->shards || s->shards > SHARDS_MAX)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--shard must be K/N, with K from 1 to N and N up to %d, as in 2/4, not '%.60s'",
+                     SHARDS_MAX, shown(s->shard_name));
+  if (s->seeds && s->last_seed - s->first_seed + 1 < (uint64_t)s->shards)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--seeds %s leaves some of the %" PRId64 " shards without a run: widen it", s->seeds,
+                     s->shards);
+  return 0;
 }
 
 static int check_jobs(struct settings *s, struct error *error) {
@@ -266,7 +293,7 @@ static int check(struct settings *s, struct error *error) {
   if (s->clients == 0)
     s->clients = settings_usual_clients(s);
   if (status == 0)
-    status = check_seeds(s, error) ?: check_jobs(s, error) ?: choose_consistency(s, error) ?: choose_faults(s, error);
+    status = check_seeds(s, error) ?: check_shard(s, error) ?: check_jobs(s, error) ?: choose_consistency(s, error) ?: choose_faults(s, error);
   if (status == 0)
     status = settings_resolve_names(s, error);
   const struct nemesis_options faults = {
@@ -376,6 +403,7 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
   struct error error = {0};
   struct settings given = *settings;
   settings->given = (struct given_flags){.nodes = given.cluster.nodes != 0,
+                                         .seed = given.seed >= 0,
                                          .time = given.time_ns != 0,
                                          .clients = given.clients != 0,
                                          .client_processes = given.client_processes != 0,

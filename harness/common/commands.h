@@ -14,6 +14,7 @@ int explain_command(int argc, char **argv);
 int export_command(int argc, char **argv);
 int replay_command(int argc, char **argv);
 int shrink_command(int argc, char **argv);
+int merge_command(int argc, char **argv);
 int judge_command(int argc, char **argv);
 int list_command(int argc, char **argv);
 int prune_command(int argc, char **argv);

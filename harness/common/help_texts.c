@@ -117,7 +117,7 @@ const struct main_flag check_main_flags[] = {
 
 const struct flag_group run_flag_groups[] = {
     {"the system under test", "system s3 dir nodes old"},
-    {"a search", "for known jobs"},
+    {"a search", "for known jobs shard continue"},
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults",

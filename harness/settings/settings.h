@@ -14,6 +14,7 @@
 #include "workloads/shapes.h"
 
 #define CLIENT_PROCESSES_MAX 16
+#define SHARDS_MAX 10000
 /* Seeds are printed, copied and typed in again. Up to 2^53, every JSON reader represents them exactly. */
 #define SEED_LIMIT (INT64_C(1) << 53)
 
@@ -92,9 +93,12 @@ struct settings {
   const char *known;              /* value of --known; NULL for the system's own folder */
   const char *jobs_name;          /* value of --jobs; NULL if not given */
   int64_t jobs;                   /* the number of simultaneous runs (jobs.h) */
+  const char *earlier;            /* value of --continue; NULL if not given */
+  const char *shard_name;         /* value of --shard; NULL if not given */
+  int64_t shard, shards;          /* its two numbers, or 0 */
   /* The flags that were on the command line, which a search does not vary. */
   struct given_flags {
-    bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval, workload;
+    bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval, workload, seed;
   } given;
 };
 

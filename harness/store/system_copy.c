@@ -19,7 +19,8 @@
 #define ENTRIES_MAX 5000
 
 struct copy {
-  const char *folder, *run;
+  const char *folder, *run; /* Without a run, the files only go into `digest`. */
+  uint64_t digest;
   char *shipped; /* The real path of the shipped systems, which share files through links; may be NULL */
   bool large;
   bool is_readable;     /* Other users may read the description */
@@ -152,8 +153,11 @@ static bool write_file(const struct copy *copy, const char *path, const struct b
 static const char *take_file(struct copy *copy, const char *path, const char *real, const struct stat *info) {
   const bool is_large =
       info->st_size > SMALL_FILE_BYTES || copy->small_bytes + info->st_size > SMALL_TOTAL_BYTES;
-  if (is_large && (!copy->large || copy->large_bytes + info->st_size > LARGE_TOTAL_BYTES))
+  if (is_large && (!copy->large || copy->large_bytes + info->st_size > LARGE_TOTAL_BYTES)) {
+    copy->digest =
+        checksum_fold(copy->digest, (const int64_t[]){info->st_size, info->st_mtime}, 2 * sizeof(int64_t));
     return "too large";
+  }
   *(is_large ? &copy->large_bytes : &copy->small_bytes) += info->st_size;
   const int fd = open(real, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   struct bytes content = {0};
@@ -162,6 +166,8 @@ static const char *take_file(struct copy *copy, const char *path, const char *re
     reason = "unreadable";
   else if (privacy_file_has_key(fd) || privacy_file_is_dump(fd))
     reason = "private";
+  else if (!copy->run)
+    copy->digest = checksum_fold(copy->digest, content.data, content.size);
   else if (is_large == copy->large && !write_file(copy, path, &content, info->st_mode))
     reason = "cannot be written";
   bytes_append_u8(&content, 0);
@@ -202,6 +208,7 @@ static bool take_mentioned(struct copy *copy) {
     if (*path == '\0' || !is_mentioned(copy, path))
       continue;
     const char *reason = take(copy, path);
+    copy->digest = checksum_fold(copy->digest, path, strlen(path));
     if (reason)
       json_object_set_new(copy->omitted, as_utf8(path), json_string(reason));
     *path = '\0';
@@ -210,10 +217,10 @@ static bool take_mentioned(struct copy *copy) {
   return took;
 }
 
-void system_copy(const char *folder, const char *run, bool large) {
+static uint64_t take_all(const char *folder, const char *run, bool large) {
   assert(folder[0] == '/');
   char *shipped = system_shipped_directory(), *description = path_join(folder, "system"),
-       *list = path_join(run, SYSTEM_OMITTED_FILE);
+       *list = run ? path_join(run, SYSTEM_OMITTED_FILE) : NULL;
   struct stat info;
   struct copy copy = {.folder = folder,
                       .run = run,
@@ -226,9 +233,9 @@ void system_copy(const char *folder, const char *run, bool large) {
   list_directory(&copy, "", folder);
   while (take_mentioned(&copy))
     continue;
-  if (json_object_size(copy.omitted) > 0)
+  if (list && json_object_size(copy.omitted) > 0)
     document_write(list, copy.omitted, NULL);
-  else
+  else if (list)
     unlink(list);
   json_decref(copy.omitted);
   json_decref(copy.mentioned);
@@ -237,4 +244,13 @@ void system_copy(const char *folder, const char *run, bool large) {
   free(list);
   free(description);
   free(shipped);
+  return copy.digest;
+}
+
+void system_copy(const char *folder, const char *run, bool large) {
+  take_all(folder, run, large);
+}
+
+uint64_t system_digest(const char *folder) {
+  return take_all(folder, NULL, true);
 }

@@ -7,6 +7,7 @@
 #define ASSAY_HARNESS_STORE_SYSTEM_COPY_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* A file of the run that maps each mentioned file which was not copied to the reason. */
 #define SYSTEM_OMITTED_FILE "system-omitted.json"
@@ -14,5 +15,9 @@
 /* `folder` is a real path. The first call copies the small files. A second one, with `large`, adds the
  * others, such as a compiled client. A failure does not affect the run. */
 void system_copy(const char *folder, const char *run, bool large);
+
+/* Returns a checksum of those files. Of one that would be omitted, only the name counts, and the size and
+ * time if it is too large. */
+uint64_t system_digest(const char *folder);
 
 #endif

@@ -14,7 +14,8 @@ assay_test(harness-situations ../judge/situations/test/situations_test.c ../judg
   ${CMAKE_SOURCE_DIR}/workloads/test/file_system.c LINK harness-test assay-check-oracle)
 assay_test(harness-replay ../campaign/replay/test/class_test.c ../campaign/replay/test/recurrence_test.c ../campaign/replay/test/fault_search_test.c
   LINK harness-test)
-assay_test(harness-search ../campaign/search/test/findings_test.c ../campaign/search/test/strategy_test.c LINK harness-test)
+assay_test(harness-search ../campaign/search/test/findings_test.c ../campaign/search/test/strategy_test.c
+  ../campaign/jobs/test/capacity_test.c LINK harness-test)
 assay_test(harness-system-copy ../store/test/copy_test.c LINK harness-test)
 assay_test(harness-recovery ../run/runner/test/recovery_test.c LINK harness-test)
 assay_test(harness-losses losses_test.c LINK harness-test assay-check-oracle)
@@ -58,6 +59,7 @@ assay_script_test(e2e-secrets COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/../
 assay_e2e_test(machine_space)
 assay_e2e_test(leads)
 assay_e2e_test(search)
+assay_e2e_test(parallel)
 assay_e2e_test(search_live)
 assay_e2e_test(bug_report)
 if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitizer's runtime.

@@ -44,7 +44,8 @@ def run_row(result: Record) -> Row:
 
 def run_rows(assay: str, output: Path, store: Path) -> list[Row]:
     results = [result for result in scan_records(output) if "seed" in result]
-    unreported = sorted(stored_runs(store) - {Path(result.get("run", "")).resolve() for result in results})
+    reported = {Path(result.get(member, "")).resolve() for result in results for member in ("run", "crowded_run")}
+    unreported = sorted(stored_runs(store) - reported)
     return [run_row(result) for result in results + [recover_result(assay, run) for run in unreported]]
 
 

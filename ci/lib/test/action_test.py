@@ -209,6 +209,25 @@ class ActionTest(unittest.TestCase):
         self.assert_result(job, 0, "valid")
         self.assertRegex(job.summary, "### Known: lost data.*\n\nRuns with this finding: 1")
 
+    def test_shards_are_merged(self):
+        def run_shard(number):
+            job = self.use({"system": "./toy", "for": "1s", "shard": f"{number}/2", "arguments": SHORT_RUN, "artifact-name": "s"})
+            self.assertIn("search.json", job.artifacts["s"])
+            shutil.copytree(job.outputs["results"], self.workspace / f"shards/{number}", dirs_exist_ok=True)
+
+        self.copy_toy("values = {}")
+        self.assert_result(self.use({"merge": "shards/*"}), 2, "inconclusive")
+        run_shard(1)
+        self.assertIn("Shard 2 of 2 is missing", self.use({"merge": "shards/*"}).summary)
+        run_shard(2)
+        self.assert_result(self.use({"merge": "shards/*"}), 0, "valid")
+        shutil.rmtree(self.workspace / "toy")
+        self.copy_toy(FORGETFUL)
+        run_shard(2)
+        job = self.use({"merge": "shards/*"})
+        self.assert_result(job, 1, "invalid")
+        self.assertIn("### New: lost data", job.summary)
+
     def test_directory_needs_no_system(self):
         job = self.use({"for": "1s", "arguments": "--dir=. --time 1s --final 0s --floor 100000000"})
         self.assert_result(job, 2, "inconclusive")
@@ -360,6 +379,8 @@ class ActionTest(unittest.TestCase):
             ({"arguments": "--name 'open"}, "unmatched quote"),
             ({"arguments": "--store=elsewhere"}, "must not contain --store"),
             ({"arguments": "-h"}, "must not contain -h"),
+            ({"shard": "1/2"}, "needs the input 'for'"),
+            ({"merge": "shards/*"}, "input 'merge'"),
             ({"with-cores": "yes"}, "input 'with-cores'"),
             ({"packages": "../x"}, "input 'packages'"),
             ({"master": "yes"}, "input 'master'"),

@@ -54,13 +54,21 @@ static bool is_same_exit(const struct finding_key *panic, const struct finding_k
          strcmp(panic->class.text + strlen(CLASS_PANIC ": "), restart->failure.text) == 0;
 }
 
+/* A summary does not list the crashes of a run, so its finding without a place may come from any. */
+static bool may_share_place(const struct finding *finding, const struct finding_key *key) {
+  return finding->is_imported && !key->result && !key->crash &&
+         kinds_include(key->kinds, finding->key.kinds) &&
+         strcmp(finding->key.failure.text, key->failure.text) == 0;
+}
+
 static bool matches(const struct finding *finding, const struct finding_key *key) {
   const char *own = class_message(finding->key.class.text), *message = class_message(key->class.text);
   /* A partition is only one way to a place. */
   const unsigned kinds = finding->key.kinds & (finding->key.crash ? kinds_named("power-loss") : ~0u);
   if (strcmp(finding->key.class.text, key->class.text) == 0 ||
       (finding->key.crash && (is_same_exit(&finding->key, key) || is_same_exit(key, &finding->key))))
-    return message || (kinds_include(key->kinds, kinds) && covers_place(&finding->key, key));
+    return message || (kinds_include(key->kinds, kinds) && covers_place(&finding->key, key)) ||
+           may_share_place(finding, key);
   if (!finding->known || !own || !message)
     return false;
   return document_integer(finding->document, "finding", 1) == 1
@@ -96,7 +104,7 @@ const struct finding *findings_await_kills(const struct findings *findings, cons
 struct finding *findings_cover(const struct findings *findings, const struct finding_key *key) {
   struct finding *best = NULL;
   for (struct finding *at = findings->first; at && (at->known || !best); at = at->next)
-    if (at->leader == at && covers(at, key) &&
+    if (at->leader == at && !(at->known && at->is_imported) && covers(at, key) &&
         (!best || __builtin_popcount(at->key.kinds) > __builtin_popcount(best->key.kinds)))
       best = at;
   return best;
@@ -111,17 +119,18 @@ void finding_absorb(struct finding *finding, const struct finding_key *key) {
     json_object_set(finding->messages, message, json_object_get(key->result, "sentence"));
 }
 
-/* Violations with fewer kinds lead, and among those the shrunk ones. */
-#define PRECEDENCE_MAX 65
+/* Violations with fewer kinds lead, and among those the ones whose run is at hand, and then the shrunk ones.
+ */
+#define PRECEDENCE_MAX 131
 static int precedence_of(const struct finding *violation) {
   const int kinds = finding_depends_on_faults(&violation->key) ? __builtin_popcount(violation->key.kinds) : 0;
-  return 2 * kinds + !document_boolean(violation->shrunk, "found", false);
+  return 4 * kinds + 2 * violation->is_imported + !document_boolean(violation->shrunk, "found", false);
 }
 
 void findings_regroup(struct findings *findings) {
   for (struct finding *at = findings->first; at; at = at->next) {
     at->leader = at->known ? at : NULL;
-    at->runs = 0;
+    at->runs = at->known ? at->weight : 0;
     at->needs_no_power_loss = false;
     for (const struct finding *other = at; at->known && other; other = other->next)
       at->needs_no_power_loss |=
@@ -132,7 +141,7 @@ void findings_regroup(struct findings *findings) {
       if (at->leader || precedence_of(at) != precedence)
         continue;
       at->leader = findings_cover(findings, &at->key) ?: at;
-      at->leader->runs++;
+      at->leader->runs += at->is_imported ? at->weight : 1;
     }
 }
 

@@ -32,6 +32,10 @@ struct finding {
   const char *episode;      /* For a violation: the title of its run, and when that ended in the search */
   int64_t found_ns;
   json_t *messages; /* For a known log error, the different messages that it absorbed */
+  /* It comes from another summary. Its document is then its row there, which stands for `weight` violations.
+   * Such a known finding covers nothing, because each shard has applied its own. */
+  bool is_imported;
+  int64_t weight;
   struct finding *next;
 };
 

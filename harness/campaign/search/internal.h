@@ -6,6 +6,8 @@
 #include "harness/campaign/search/strategy.h"
 #include "harness/campaign/series.h"
 
+#define SEARCH_FORMAT 1 /* The member "search" of a summary */
+
 /* The number of runs that are kept of each finding and of each other verdict. */
 #define RUNS_KEPT 3
 
@@ -32,7 +34,22 @@ struct search {
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */
   json_t *failed_variations; /* [{"name", "sentence", "run", "command"}] */
+  json_t *tested;            /* See identity.h. */
+  /* From other searches */
+  json_t *remarks;        /* Sentences on the limits of their coverage */
+  int64_t earlier_runs;   /* Those of --continue whose coverage counts */
+  char *guidance;         /* Says why it does not; may be NULL */
+  json_t *guiding_places; /* Likewise */
+  struct bytes places_path;
+  bool is_merged;
+  json_t *merged_doubt; /* NULL if all shards are conclusive */
+  double merged_seconds;
 };
+
+void search_begin(struct search *search, const struct settings *settings);
+void search_end(struct search *search);
+/* Reports a summary and frees it. Returns the exit code. */
+int search_conclude(const struct search *search, json_t *summary);
 
 static inline int64_t search_time_left_ns(const struct search *search) {
   return search->began_ns + search->settings->search_ns - time_monotonic_ns();
@@ -41,6 +58,8 @@ static inline int64_t search_time_left_ns(const struct search *search) {
 /* ---- runs.c ---- */
 
 bool search_has_seeds(const struct search *search);
+/* Takes ownership of the value. */
+void search_note_setting(struct search *search, const char *name, json_t *value);
 /* Queues the next run, or a trial that it needs. */
 void search_launch_next(struct search *search);
 /* Waits for any job, and records its result. That may queue another job. */
@@ -61,7 +80,23 @@ void search_note_hiding(struct search *search);
 /* Returns true if a finding is due for shrinking, and then shrinks it unless jobs must end first. */
 bool search_shrink_next(struct search *search, bool has_more_runs);
 
+/* ---- earlier.c ---- */
+
+/* Accepts the summaries of every release. Returns NULL with an error. */
+json_t *search_read_summary(const char *path, struct error *error);
+void search_absorb_coverage(struct search *search, const json_t *summary);
+/* Takes over what guided the other search. */
+void search_absorb_guidance(struct search *search, const json_t *summary);
+/* Adds either its new or its known findings. The latter must come before any new one. */
+void search_absorb_findings(struct search *search, const json_t *summary, bool known);
+/* Implements --continue. Returns ERR_BAD_INPUT if the file is no summary. */
+int search_continue(struct search *search, const char *path, struct error *error);
+/* Returns the value of --places for the next run, or NULL. */
+const char *search_write_places(struct search *search);
+
 /* ---- summary.c and report.c ---- */
+
+json_t *search_summary(const struct search *search);
 
 /* Sets `summary_path` to a new file that no other search uses. */
 int search_claim_summary(struct search *search, struct error *error);

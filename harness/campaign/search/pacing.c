@@ -46,6 +46,12 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
   return 0;
 }
 
+void pacing_inherit(struct pacing *pacing, int64_t failover_ms) {
+  pacing->is_inherited = true;
+  if (failover_ms > pacing->failover_ns / NS_PER_MS)
+    pacing->failover_ns = least(failover_ms, INT32_MAX) * NS_PER_MS;
+}
+
 void pacing_record(struct pacing *pacing, struct failover_goal *goal, const struct settings *settings,
                    const json_t *result, const char *situation, bool was_probe) {
   const json_t *row = situations_find(json_object_get(result, "situations"), situation),
@@ -58,8 +64,10 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
       !has_fixed_durations(settings) && !pacing_has_fixed_load(settings) && !result_is_invalid(result);
   pacing->has_probed |= was_probe;
   if (document_boolean(row, "reached", false)) {
-    if (goal->state != GOAL_REACHED && failover_ns > pacing->failover_ns)
+    if (goal->state != GOAL_REACHED && failover_ns > (pacing->is_inherited ? 0 : pacing->failover_ns)) {
       pacing->failover_ns = failover_ns;
+      pacing->is_inherited = false;
+    }
     goal->state = GOAL_REACHED;
   } else if (was_probe && goal_needs_probe(goal)) { /* Without the row, no fault has hit a known leader. */
     goal->state = row && was_long ? GOAL_ABANDONED : GOAL_OPEN;

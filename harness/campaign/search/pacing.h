@@ -9,6 +9,7 @@
 
 struct pacing {
   int64_t failover_ns; /* 0 while unknown */
+  bool is_inherited;   /* Another search has measured that. */
   bool has_probed;
 };
 
@@ -37,6 +38,9 @@ struct pacing_request {
  * set those times. Returns the least duration of faults that cannot be held, or 0. */
 int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *request,
                      struct settings *settings);
+
+/* Uses the time of another search if it is longer, until a run has measured one. */
+void pacing_inherit(struct pacing *pacing, int64_t failover_ms);
 
 /* `situation` is the failover that the run should have had. */
 void pacing_record(struct pacing *pacing, struct failover_goal *goal, const struct settings *settings,

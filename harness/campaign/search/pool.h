@@ -15,6 +15,7 @@ struct pool_fault {
   char *lack;         /* Why an allowed fault cannot be injected, or NULL */
   int64_t count;      /* Injections in conclusive runs */
   int64_t count_if_valid; /* Those in valid runs */
+  bool was_tested_before; /* By a search that only guides this one */
 };
 
 /* Has an entry for each fault of the catalogue. */

@@ -48,6 +48,10 @@ static void print_finding(FILE *out, const json_t *finding) {
   json_object_foreach(json_object_get(finding, "messages"), message, sentence) {
     fprintf(out, "  absorbed %s\n           %s\n", shown(message), shown(json_string_value(sentence) ?: ""));
   }
+  if (document_boolean(finding, "earlier", false))
+    fprintf(out, "  found    by an earlier search of this version\n");
+  else if (!is_known && json_object_get(finding, "shard"))
+    fprintf(out, "  found    by shard %" PRId64 "\n", document_integer(finding, "shard", 0));
   print_member(out, "run", finding, "run");
   print_member(out, "again", finding, "command");
   if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)

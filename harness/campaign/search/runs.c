@@ -36,7 +36,8 @@ static int64_t next_seed(const struct search *search) {
   const struct settings *settings = search->settings;
   if (json_array_size(search->spare_seeds) > 0)
     return json_integer_value(json_array_get(search->spare_seeds, 0));
-  return (settings->seeds ? (int64_t)settings->first_seed : settings->seed) + search->seeds_taken;
+  return (settings->seeds ? (int64_t)settings->first_seed : settings->seed) + (settings->shard ?: 1) - 1 +
+         search->seeds_taken * (settings->shards ?: 1);
 }
 
 static int64_t take_seed(struct search *search) {
@@ -73,7 +74,7 @@ static void launch(struct search *search, struct task *given, const char *title)
   jobs_add_run(&search->series.jobs, settings, name)->context = task;
 }
 
-static void note_setting(struct search *search, const char *name, json_t *value) {
+void search_note_setting(struct search *search, const char *name, json_t *value) {
   if (!json_object_get(search->tried_settings, name))
     json_object_set_new(search->tried_settings, name, json_array());
   json_t *values = json_object_get(search->tried_settings, name);
@@ -115,11 +116,11 @@ static void record(struct search *search, const struct task *task, json_t *resul
   series_add(series, settings->seed, result, is_conclusive(result));
   if (is_conclusive(result)) {
     pool_count(&search->strategy.pool, result, class == RUN_VALID);
-    note_setting(search, "nodes", json_integer(settings->cluster.nodes));
-    note_setting(search, "clients", json_integer(settings->clients));
-    note_setting(search, "rate", json_real(settings->rate));
-    note_setting(search, "request_timeout_ns", json_integer(settings->request_timeout_ns));
-    note_setting(search, "time_ns", json_integer(settings->time_ns));
+    search_note_setting(search, "nodes", json_integer(settings->cluster.nodes));
+    search_note_setting(search, "clients", json_integer(settings->clients));
+    search_note_setting(search, "rate", json_real(settings->rate));
+    search_note_setting(search, "request_timeout_ns", json_integer(settings->request_timeout_ns));
+    search_note_setting(search, "time_ns", json_integer(settings->time_ns));
   } else {
     search->inconclusive++;
   }
@@ -324,8 +325,8 @@ void search_launch_next(struct search *search) {
     strategy_reserve(&search->strategy, run);
     task.settings = run->settings;
     task.episode = run->name;
-    if (run->has_crash_points && search->series.crash_points)
-      task.settings.places = search->summary_path;
+    if (run->has_crash_points)
+      task.settings.places = search_write_places(search);
     launch(search, &task, run->name);
   }
   planned_run_free(run);

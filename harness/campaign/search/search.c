@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/manual/manual.h"
+#include "harness/campaign/search/identity.h"
 #include "harness/campaign/search/internal.h"
 #include "harness/common/stops.h"
 #include "harness/store/store.h"
@@ -33,7 +34,7 @@ static int load_known(struct search *search, struct error *error) {
 
 static void point_latest(const struct search *search) {
   const struct finding *finding = search->findings.first;
-  while (finding && !finding_is_new(finding))
+  while (finding && (!finding_is_new(finding) || finding->is_imported))
     finding = finding->next;
   const char *time = finding ? strrchr(document_string(finding->document, "run", ""), '/') : NULL;
   char *target = time ? path_join(search->settings->name, time + 1) : NULL;
@@ -45,8 +46,9 @@ static void point_latest(const struct search *search) {
 }
 
 static int explore(struct search *search) {
-  const struct settings *settings = search->settings;
   const struct jobs *jobs = &search->series.jobs;
+  if (search->settings->earlier || search->settings->shards > 1)
+    strategy_order_episodes(&search->strategy);
   while (stops_count() == 0 && !search->is_finished) {
     const bool has_more = has_more_runs(search);
     search_note_hiding(search);
@@ -64,41 +66,61 @@ static int explore(struct search *search) {
     json_decref(search_store(search));
   }
   point_latest(search);
-  json_t *summary = search_store(search);
+  return search_conclude(search, search_store(search));
+}
+
+int search_conclude(const struct search *search, json_t *summary) {
   const int exit_code = verdict_result_exit_code(summary);
   search_report(search, summary);
-  if (settings->json)
+  if (search->settings->json)
     document_print(json_incref(summary));
   json_decref(summary);
   return exit_code;
 }
 
+void search_begin(struct search *search, const struct settings *settings) {
+  *search = (struct search){.settings = settings,
+                            .began_ns = time_monotonic_ns(),
+                            .spare_seeds = json_array(),
+                            .tried_settings = json_object(),
+                            .unavailable = json_object(),
+                            .failed_variations = json_array(),
+                            .remarks = json_array()};
+  series_begin(&search->series, settings, search_review, search);
+  strategy_init(&search->strategy, settings);
+}
+
+void search_end(struct search *search) {
+  json_t *const documents[] = {search->spare_seeds,       search->tried_settings, search->unavailable,
+                               search->failed_variations, search->tested,         search->remarks,
+                               search->guiding_places,    search->merged_doubt};
+  for (size_t i = 0; i < ARRAY_SIZE(documents); i++)
+    json_decref(documents[i]);
+  series_end(&search->series);
+  strategy_free(&search->strategy);
+  findings_free(&search->findings);
+  bytes_free(&search->undecided);
+  bytes_free(&search->places_path);
+  free(search->known_directory);
+  free(search->summary_path);
+  free(search->guidance);
+}
+
 int search_for_findings(const struct settings *settings) {
   assert(settings->search_ns > 0 && !settings->delegated);
-  struct search search = {.settings = settings,
-                          .began_ns = time_monotonic_ns(),
-                          .spare_seeds = json_array(),
-                          .tried_settings = json_object(),
-                          .unavailable = json_object(),
-                          .failed_variations = json_array()};
+  struct search search;
   struct error error = {0};
-  series_begin(&search.series, settings, search_review, &search);
-  strategy_init(&search.strategy, settings);
-  int exit_code = load_known(&search, &error) ?: search_claim_summary(&search, &error) ?: explore(&search);
+  search_begin(&search, settings);
+  search.tested = identity_of(settings);
+  int exit_code = load_known(&search, &error);
+  if (exit_code == 0 && settings->earlier)
+    exit_code = search_continue(&search, settings->earlier, &error);
+  exit_code = exit_code ?: search_claim_summary(&search, &error) ?: explore(&search);
   if (exit_code < 0) {
     manual_print_error("assay run", error.message);
     junit_add_error(settings->junit, error.message);
     exit_code = exit_code == ERR_BAD_INPUT ? EXIT_USAGE : EXIT_HARNESS;
   }
-  series_end(&search.series);
-  strategy_free(&search.strategy);
-  findings_free(&search.findings);
-  json_decref(search.tried_settings);
-  json_decref(search.unavailable);
-  json_decref(search.failed_variations);
-  free(search.known_directory);
-  bytes_free(&search.undecided);
-  json_decref(search.spare_seeds);
-  free(search.summary_path);
+  search_end(&search);
   return exit_code;
 }

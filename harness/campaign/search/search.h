@@ -8,4 +8,15 @@
 /* Returns the exit code, which is 1 only for a finding that is not marked as known. */
 int search_for_findings(const struct settings *settings);
 
+struct merge_settings {
+  char *const *paths; /* Of summaries and stores */
+  size_t count;
+  const char *output;
+  struct junit *junit;
+  bool json;
+};
+
+/* Implements `assay merge`. Returns the exit code, or an error. */
+int search_merge(const struct merge_settings *settings, struct error *error);
+
 #endif

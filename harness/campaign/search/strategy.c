@@ -65,6 +65,12 @@ static int64_t planned_ns(const struct strategy *strategy, size_t episode) {
   return strategy->episodes[episode].spent_ns + strategy->episodes[episode].running_ns;
 }
 
+static bool is_first_run(const struct strategy *strategy, size_t episode) {
+  const struct episode_state *state = &strategy->episodes[episode];
+  return episodes[episode].faults && planned_ns(strategy, episode) + state->covered_ns == 0 &&
+         !state->is_foreign;
+}
+
 /* ---- Faults ---- */
 
 struct episode_faults {
@@ -139,9 +145,13 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, s
   for (size_t i = 0; i < pool->count; i++)
     if (pool_was_injected(&pool->faults[i]))
       pool_subset_remove(&fresh, i);
+  struct pool_subset never = fresh;
+  for (size_t i = 0; i < pool->count; i++)
+    if (pool->faults[i].was_tested_before)
+      pool_subset_remove(&never, i);
   /* A few faults that never take effect must not fill a run. */
   if (fresh.count > 3 && random_chance(random, 0.7))
-    *faults = fresh;
+    *faults = never.count > 3 && (never.count == fresh.count || random_chance(random, 0.5)) ? never : fresh;
   const struct fault *drawn[FAULTS_MAX];
   size_t count = 0;
   for (size_t i = 0; i < pool->count; i++)
@@ -159,7 +169,7 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, s
 static void set_follow_ups(const struct strategy *strategy, struct random *random, struct planned_run *run) {
   const struct episode *episode = &episodes[run->episode];
   const struct fault_pool *pool = &strategy->pool;
-  const bool is_first = episode->faults && planned_ns(strategy, run->episode) == 0;
+  const bool is_first = is_first_run(strategy, run->episode);
   if (run->settings.follow_ups || run->has_crash_points || episode->strikes ||
       (!episode->follow_ups && (is_first || !random_chance(random, FOLLOW_UP_CHANCE))))
     return;
@@ -272,17 +282,41 @@ static size_t choose_episode(const struct strategy *strategy) {
       spent_ns *= 3;
     if (is_idle && (state->needs_replacement || state->goal.state == GOAL_URGENT))
       return i;
-    if (spent_ns < least_ns) {
-      least_ns = spent_ns;
+    if (spent_ns + state->turn < least_ns) {
+      least_ns = spent_ns + state->turn;
       best = i;
     }
   }
   return best;
 }
 
+static int64_t earlier_ns(const struct strategy *strategy, size_t episode) {
+  return strategy->episodes[episode].covered_ns + strategy->episodes[episode].guide_ns;
+}
+
+/* Every shard begins with isolation if it must still measure the time of a failover. */
+void strategy_order_episodes(struct strategy *strategy) {
+  const struct settings *settings = strategy->settings;
+  const int64_t shards = settings->shards ?: 1, own = (settings->shard ?: 1) - 1;
+  bool is_dealt[STRATEGY_EPISODES];
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
+    struct episode_faults found;
+    is_dealt[i] = !episodes[i].is_of_named && (i > 0 || strategy->pacing.failover_ns > 0) &&
+                  find_faults(strategy, &episodes[i], VARIATION_NONE, &found);
+  }
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
+    int64_t rank = 0;
+    for (size_t k = 0; k < STRATEGY_EPISODES; k++)
+      rank += is_dealt[k] && (COMPARE(earlier_ns(strategy, k), earlier_ns(strategy, i)) ?: COMPARE(k, i)) < 0;
+    const int64_t distance = (rank - own + shards) % shards;
+    strategy->episodes[i].turn = is_dealt[i] ? 1 + distance * STRATEGY_EPISODES + rank : 0;
+    strategy->episodes[i].is_foreign = is_dealt[i] && distance > 0;
+  }
+}
+
 static bool is_untried(const struct strategy *strategy, size_t episode) {
   struct episode_faults found;
-  return strategy->episodes[episode].spent_ns == 0 &&
+  return strategy->episodes[episode].spent_ns + strategy->episodes[episode].covered_ns == 0 &&
          find_faults(strategy, &episodes[episode], VARIATION_NONE, &found);
 }
 
@@ -325,7 +359,7 @@ static void vary(const struct strategy *strategy, struct random *random, struct 
   static const enum variation loads[6] = {VARIATION_FEW_CLIENTS, VARIATION_MANY_CLIENTS,
                                           VARIATION_SHORT_TIMEOUT, VARIATION_LONG_TIMEOUT};
   const struct episode *episode = &episodes[run->episode];
-  const bool is_first = episode->faults && planned_ns(strategy, run->episode) == 0;
+  const bool is_first = is_first_run(strategy, run->episode);
   enum variation size = is_first ? VARIATION_NONE : sizes[random_below(random, ARRAY_SIZE(sizes))];
   enum variation load = is_first ? VARIATION_NONE : loads[random_below(random, ARRAY_SIZE(loads))];
   if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
@@ -442,6 +476,7 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
                         !has_missed(result, "disk-data");
   state->conclusive += is_conclusive;
+  state->covered_ns += is_conclusive ? run->settings.time_ns : 0;
   state->doubts += is_doubt;
   state->needs_replacement = is_doubt && !state->needs_replacement;
   if (exit_code == EXIT_UNKNOWN && !pacing_has_fixed_load(settings) &&

@@ -22,7 +22,12 @@ struct strategy {
   struct episode_state {
     int64_t spent_ns;   /* The sum of its loads; inconclusive ones count twice */
     int64_t running_ns; /* Likewise, of those that have not ended */
-    int64_t doubts;     /* Its runs that were inconclusive although their faults had an effect */
+    /* The sum of its conclusive loads, with those of other searches that count, and of those that only guide
+     */
+    int64_t covered_ns, guide_ns;
+    int64_t turn;    /* Decides among episodes that have had the same time */
+    bool is_foreign; /* Another shard gives it its first run. */
+    int64_t doubts;  /* Its runs that were inconclusive although their faults had an effect */
     int64_t conclusive;
     bool needs_replacement;
     bool has_advanced; /* Its last run covered new places. */
@@ -57,6 +62,9 @@ struct planned_run {
 
 void strategy_init(struct strategy *strategy, const struct settings *settings);
 void strategy_free(struct strategy *strategy);
+
+/* Puts first the episodes that earlier searches have neglected, and deals them out among the shards. */
+void strategy_order_episodes(struct strategy *strategy);
 
 /* Draws a run, which is stretched to at most `left_ns`. Returns false if no allowed fault can be injected. */
 bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run);

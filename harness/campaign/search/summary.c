@@ -48,6 +48,15 @@ static json_t *mark_command(const struct search *search, const struct finding *f
 }
 
 static json_t *finding_json(const struct search *search, const struct finding *finding) {
+  if (finding->is_imported) {
+    json_t *row = json_copy(finding->document);
+    document_set(row, "count", finding->runs);
+    if (json_object_size(finding->messages) > 0)
+      json_object_set(row, "messages", finding->messages);
+    if (!search->is_merged)
+      json_object_set_new(row, "earlier", json_true());
+    return row;
+  }
   json_t *place = json_object_get(finding->key.crash, "place");
   json_t *object = json_pack("{s:o, s:o, s:o, s:b, s:I}", "class", document_text(finding->key.class.text),
                              "faults", kinds_json(finding->key.kinds), "title",
@@ -57,6 +66,8 @@ static json_t *finding_json(const struct search *search, const struct finding *f
                              "known", finding->known != NULL, "count", (json_int_t)finding->runs);
   json_object_set(object, "place", place);
   json_object_set(object, "preceding", json_object_get(finding->key.crash, "preceding"));
+  if (*finding->key.failure.text)
+    json_object_set_new(object, "failure", document_text(finding->key.failure.text));
   const struct finding *example = finding;
   while (example && (example->known || example->leader != finding))
     example = example->next;
@@ -129,10 +140,11 @@ static json_t *faults_json(const struct fault_pool *pool) {
   json_t *rows = json_array();
   for (const struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++)
     if (!is_excluded(entry))
-      json_array_append_new(rows, json_pack("{s:s, s:I, s:I, s:s*}", "name", entry->fault->description.name,
-                                            "count", (json_int_t)entry->count, "in_valid_runs",
-                                            (json_int_t)entry->count_if_valid, "unavailable",
-                                            as_utf8(entry->lack)));
+      json_array_append_new(rows,
+                            json_pack("{s:s, s:I, s:I, s:s*, s:o*}", "name", entry->fault->description.name,
+                                      "count", (json_int_t)entry->count, "in_valid_runs",
+                                      (json_int_t)entry->count_if_valid, "unavailable", as_utf8(entry->lack),
+                                      "selected", pool_is_allowed(entry) ? NULL : json_false()));
   return rows;
 }
 
@@ -145,6 +157,67 @@ static json_t *situations_json(const struct search *search) {
       json_array_append(rows, row);
   }
   return rows;
+}
+
+static json_t *episodes_json(const struct strategy *strategy) {
+  json_t *rows = json_object();
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
+    const struct episode_state *state = &strategy->episodes[i];
+    const json_t *namesake = json_object_get(rows, episodes[i].name);
+    if (state->covered_ns + state->guide_ns > 0)
+      json_object_set_new(
+          rows, episodes[i].name,
+          json_pack("{s:f, s:f}", "seconds",
+                    document_number(namesake, "seconds", 0) + (double)state->covered_ns / 1e9,
+                    "guide_seconds",
+                    document_number(namesake, "guide_seconds", 0) + (double)state->guide_ns / 1e9));
+  }
+  return rows;
+}
+
+static json_t *passed_variations_json(const struct strategy *strategy) {
+  json_t *names = json_array();
+  for (enum variation i = 0; i < VARIATIONS; i++)
+    if (variation_needs_trial(i) && strategy->variations[i] == VARIATION_WORKS)
+      json_array_append_new(names, json_string(variation_name(i)));
+  return names;
+}
+
+/* Returns the limits of the coverage that the other members do not show, as sentences. */
+static json_t *remarks_json(const struct search *search) {
+  json_t *remarks = json_copy(search->remarks);
+  if (search->runs_with_unread > 0)
+    json_array_append_new(remarks,
+                          json_sprintf("Some data could not be read at the end of %" PRIu64 " of the runs.",
+                                       search->runs_with_unread));
+  for (const struct finding *at = search->findings.first; at; at = at->next)
+    if (!at->known && at->leader->known && finding_lacks_power_loss(at->leader, &at->key)) {
+      json_array_append_new(
+          remarks,
+          json_sprintf(
+              "A known finding under kills also covered %s under a power loss, which may have another cause.",
+              as_utf8(at->key.class.text)));
+      break;
+    }
+  return remarks;
+}
+
+/* Returns what all shards must agree on, and what their merge needs to know of the system. */
+static json_t *plan_json(const struct settings *settings) {
+  const struct system_description *system = settings->cluster.system;
+  json_t *test = settings_to_json(settings), *actions = json_array();
+  for (size_t i = 0; i < system->action_count; i++)
+    json_array_append_new(actions, document_text(system->actions[i].name));
+  json_t *plan =
+      json_pack("{s:I, s:s, s:O*, s:s*, s:O*, s:O, s:O, s:O, s:o, s:b, s:b, s:b}", "shards",
+                (json_int_t)settings->shards, "name", settings->name, "seed",
+                settings->given.seed ? json_object_get(test, "seed") : NULL, "seeds", settings->seeds,
+                "nemesis", settings->nemesis_given ? json_object_get(test, "nemesis") : NULL, "require",
+                json_object_get(test, "require"), "fault_every", json_object_get(test, "fault_every"),
+                "nodes", json_object_get(test, "nodes"), "actions", actions, "external", system->external,
+                "reports_primary", system->reports_primary, "mounts", mounts_have_workloads(settings));
+  json_decref(test);
+  return plan;
 }
 
 /* ---- The verdict ---- */
@@ -161,9 +234,11 @@ static bool is_reached(const struct fault_pool *pool, const json_t *situations, 
   return pool_select(pool, NULL, is_missed).count == 0;
 }
 
-/* Appends each unmet name of --require and --nemesis. Returns true if there is one. */
+/* Appends each unmet name of --require and --nemesis. Returns true if there is one, unless another shard may
+ * meet it. */
 static bool append_unmet(const struct search *search, const json_t *situations, struct bytes *text) {
   const struct settings *settings = search->settings;
+  const char *title = settings->shards > 1 ? "Left to assay merge" : "Inconclusive";
   const struct fault_pool *pool = &search->strategy.pool;
   const size_t start = text->size;
   struct words required = {0}, faults = {0};
@@ -171,15 +246,15 @@ static bool append_unmet(const struct search *search, const json_t *situations, 
     availability_split(settings->required.items[i], &required);
   for (size_t i = 0; i < required.count; i++)
     if (!is_reached(pool, situations, required.items[i]))
-      bytes_append_format(text, " Inconclusive: --require %s was not met.", required.items[i]);
+      bytes_append_format(text, " %s: --require %s was not met.", title, required.items[i]);
   if (settings->nemesis_given && !catalogue_is_swarm(settings->nemesis))
     availability_split(settings->nemesis, &faults);
   for (size_t i = 0; i < faults.count; i++)
     if (pool_select(pool, faults.items[i], pool_was_injected).count == 0)
-      bytes_append_format(text, " Inconclusive: no fault of --nemesis %s took effect.", faults.items[i]);
+      bytes_append_format(text, " %s: no fault of --nemesis %s took effect.", title, faults.items[i]);
   words_free(&required);
   words_free(&faults);
-  return text->size > start;
+  return text->size > start && settings->shards <= 1;
 }
 
 static void append_rejected(const struct search *search, struct bytes *text) {
@@ -195,41 +270,63 @@ static void append_rejected(const struct search *search, struct bytes *text) {
   bytes_free(&codes);
 }
 
-/* Returns the verdict, or NULL for a failure, and appends its cause. A new finding overrides it. */
-static const char *decide(const struct search *search, const json_t *situations, struct bytes *text) {
-  const struct series *series = &search->series;
+/* Appends why the runs cannot add up to a pass, if so. The shares of an unfinished search mean little. */
+static void append_doubt(const struct search *search, struct bytes *text) {
   const char *episode = strategy_doubtful_episode(&search->strategy),
              *workload = rotation_doubtful_workload(&search->strategy.rotation);
-  if (!search->is_finished) {
-    bytes_append_format(text, " The search was interrupted.");
-    return "unknown";
-  }
   if (search->failure)
-    bytes_append_format(text, " The search stopped, because %s.", search->failure);
-  else if (findings_count_new(&search->findings) > 0)
-    return "invalid";
+    bytes_append_format(text, "The search stopped, because %s.", search->failure);
   else if (search->undecided.size > 0)
-    bytes_append_format(text, " Inconclusive: %s", (const char *)search->undecided.data);
-  else if (workload)
-    bytes_append_format(text, " Inconclusive: every run of the workload %s tested too little or failed.",
+    bytes_append_format(text, "Inconclusive: %s", (const char *)search->undecided.data);
+  else if (search->is_finished && workload)
+    bytes_append_format(text, "Inconclusive: every run of the workload %s tested too little or failed.",
                         workload);
-  else if (search->inconclusive * INCONCLUSIVE_PART > series->done)
-    bytes_append_format(text, " Inconclusive: more than a fifth of the runs tested too little or failed.");
+  else if (search->is_finished && search->inconclusive * INCONCLUSIVE_PART > search->series.done)
+    bytes_append_format(text, "Inconclusive: more than a fifth of the runs tested too little or failed.");
   else if (search->has_hung)
     bytes_append_format(
         text,
-        " Inconclusive: the system stopped serving under many clients; if that is expected, set --clients.");
-  else if (episode)
-    bytes_append_format(text, " Inconclusive: most runs of the episode %s tested too little or failed.",
+        "Inconclusive: the system stopped serving under many clients; if that is expected, set --clients.");
+  else if (search->is_finished && episode)
+    bytes_append_format(text, "Inconclusive: most runs of the episode %s tested too little or failed.",
                         episode);
-  else
-    return append_unmet(search, situations, text) ? "vacuous" : "valid";
-  append_rejected(search, text);
-  if (search->is_out_of_space ||
-      (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done)))
+}
+
+/* Returns the verdict and the sentence of that doubt, or NULL. */
+static json_t *doubt_json(const struct search *search) {
+  const struct series *series = &search->series;
+  struct bytes text = {0};
+  if (search->is_merged)
+    return json_incref(search->merged_doubt);
+  append_doubt(search, &text);
+  if (text.size == 0)
     return NULL;
-  return search->undecided.size == 0 && series->counts[RUN_VACUOUS] * 2 >= search->inconclusive ? "vacuous"
-                                                                                                : "unknown";
+  append_rejected(search, &text);
+  const bool has_failed =
+      search->is_out_of_space ||
+      (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done));
+  const bool is_vacuous =
+      search->undecided.size == 0 && series->counts[RUN_VACUOUS] * 2 >= search->inconclusive;
+  return json_pack("{s:s?, s:o}", "verdict",
+                   has_failed   ? NULL
+                   : is_vacuous ? "vacuous"
+                                : "unknown",
+                   "sentence", take_text(&text));
+}
+
+/* Returns the verdict, or NULL for a failure, and appends its cause. A new finding overrides it. */
+static const char *decide(const struct search *search, const json_t *doubt, const json_t *situations,
+                          struct bytes *text) {
+  if (!search->is_finished && !search->is_merged) {
+    bytes_append_format(text, " The search was interrupted.");
+    return "unknown";
+  }
+  if (findings_count_new(&search->findings) > 0 && !search->failure && !search->merged_doubt)
+    return "invalid";
+  if (!doubt)
+    return append_unmet(search, situations, text) ? "vacuous" : "valid";
+  bytes_append_format(text, " %s", document_string(doubt, "sentence", ""));
+  return result_verdict_name(doubt, NULL);
 }
 
 static void append_counts(const struct search *search, struct bytes *text) {
@@ -246,7 +343,15 @@ static void append_counts(const struct search *search, struct bytes *text) {
     bytes_append_format(text, "%zu new finding%s", new_count, new_count == 1 ? "" : "s");
   bytes_append_format(text, " in %" PRIu64 " run%s", search->series.done,
                       search->series.done == 1 ? "" : "s");
+  if (search->settings->shards > 1)
+    bytes_append_format(text, " of shard %" PRId64 "/%" PRId64, search->settings->shard,
+                        search->settings->shards);
   series_append_counts(&search->series, text);
+  if (search->earlier_runs > 0)
+    bytes_append_format(text, " The coverage includes %s.",
+                        quantity_of(search->earlier_runs, "earlier run").text);
+  if (search->guidance)
+    bytes_append_format(text, " %s", search->guidance);
   if (known > 0)
     bytes_append_format(text, " Known findings that recurred: %zu of %zu.", seen, known);
   if (broad > 0)
@@ -261,21 +366,14 @@ static void append_gaps(const struct search *search, const json_t *situations, s
   const unsigned injected = kinds_of(pool, NULL, pool_was_injected);
   const size_t used = pool_select(pool, NULL, pool_was_injected).count,
                missed = pool_select(pool, NULL, is_missed).count;
-  if (search->runs_with_unread > 0)
-    bytes_append_format(text, " Some data could not be read at the end of %" PRIu64 " of the runs.",
-                        search->runs_with_unread);
   if (series->counts[RUN_INVALID] > 0 && series->counts[RUN_VALID] == 0)
     bytes_append_format(text, " No run was valid, so the known findings may hide others.");
   else
     append_kinds("Known findings may hide others under", injected & ~kinds_of(pool, NULL, has_passed), text);
-  for (const struct finding *at = search->findings.first; at; at = at->next)
-    if (!at->known && at->leader->known && finding_lacks_power_loss(at->leader, &at->key)) {
-      bytes_append_format(
-          text,
-          " A known finding under kills also covered %s under a power loss, which may have another cause.",
-          at->key.class.text);
-      break;
-    }
+  json_t *remarks = remarks_json(search);
+  for (size_t i = 0; i < json_array_size(remarks); i++)
+    bytes_append_format(text, " %s", json_string_value(json_array_get(remarks, i)));
+  json_decref(remarks);
   if (series->crash_points)
     bytes_append_format(text, " Crashed at %" PRId64 " of %" PRId64 " places.",
                         document_integer(series->crash_points, "covered", 0),
@@ -310,13 +408,26 @@ static void append_gaps(const struct search *search, const json_t *situations, s
                         i + 1 == count ? "." : ",");
 }
 
-static json_t *search_summary(const struct search *search) {
+/* Adds what --continue and `assay merge` need. */
+static void add_state(const struct search *search, json_t *doubt, json_t *summary) {
+  json_object_update_new(summary, json_pack("{s:i, s:O*, s:o*, s:o, s:o, s:o, s:I, s:s*}", "search",
+                                            SEARCH_FORMAT, "tested", search->tested, "doubt", doubt,
+                                            "episodes", episodes_json(&search->strategy), "passed_variations",
+                                            passed_variations_json(&search->strategy), "remarks",
+                                            remarks_json(search), "earlier_runs",
+                                            (json_int_t)search->earlier_runs, "guidance", search->guidance));
+  if (search->settings->shards > 0)
+    json_object_update_new(summary, json_pack("{s:I, s:o}", "shard", (json_int_t)search->settings->shard,
+                                              "plan", plan_json(search->settings)));
+}
+
+json_t *search_summary(const struct search *search) {
   const struct fault_pool *pool = &search->strategy.pool;
   const struct pool_subset excluded = pool_select(pool, "all", is_excluded);
-  json_t *situations = situations_json(search);
+  json_t *situations = situations_json(search), *doubt = doubt_json(search);
   struct bytes sentence = {0}, list = {0};
   append_counts(search, &sentence);
-  const char *verdict = decide(search, situations, &sentence);
+  const char *verdict = decide(search, doubt, situations, &sentence);
   if (findings_count_new(&search->findings) > 0)
     verdict = "invalid";
   else if (search->series.done > search->inconclusive)
@@ -329,13 +440,13 @@ static json_t *search_summary(const struct search *search) {
       features_append_gaps(json_object_get(summary, "features"), &sentence);
   }
   json_object_update_new(
-      summary,
-      json_pack("{s:s?, s:o, s:b, s:i, s:I, s:f, s:o, s:o, s:o, s:o, s:O, s:O}", "verdict", verdict,
-                "sentence", take_text(&sentence), "interrupted", !search->is_finished, "not_run", 0,
-                "inconclusive", (json_int_t)search->inconclusive, "seconds",
-                time_seconds_since(search->began_ns), "findings", findings_json(search), "situations",
-                situations, "faults", faults_json(pool), "faults_excluded", take_text(&list), "settings",
-                search->tried_settings, "failed_variations", search->failed_variations));
+      summary, json_pack("{s:s?, s:o, s:b, s:i, s:I, s:f, s:o, s:o, s:o, s:o, s:O, s:O}", "verdict", verdict,
+                         "sentence", take_text(&sentence), "interrupted", !search->is_finished, "not_run", 0,
+                         "inconclusive", (json_int_t)search->inconclusive, "seconds",
+                         search->is_merged ? search->merged_seconds : time_seconds_since(search->began_ns),
+                         "findings", findings_json(search), "situations", situations, "faults",
+                         faults_json(pool), "faults_excluded", take_text(&list), "settings",
+                         search->tried_settings, "failed_variations", search->failed_variations));
   json_object_set_new(summary, "time",
                       json_pack("{s:f, s:f, s:f}", "runs_seconds", (double)search->runs_ns / 1e9,
                                 "load_seconds", (double)search->load_ns / 1e9, "shrinking_seconds",
@@ -344,6 +455,7 @@ static json_t *search_summary(const struct search *search) {
   if (search->strategy.pacing.failover_ns > 0)
     document_set(summary, "failover_ms", search->strategy.pacing.failover_ns / NS_PER_MS);
   json_object_set_new(summary, "file", document_text(search->summary_path));
+  add_state(search, doubt, summary);
   return summary;
 }
 
@@ -382,7 +494,7 @@ json_t *search_store(const struct search *search) {
     unlink((const char *)latest.data); /* It may be the pass of an earlier search. */
   bytes_free(&latest);
   for (const struct finding *at = search->findings.first; at; at = at->next) {
-    if (!finding_is_new(at))
+    if (!finding_is_new(at) || at->is_imported)
       continue;
     json_t *document = known_document(at);
     document_write_in(document_string(at->document, "run", ""), finding_file(at, "finding").text, document,

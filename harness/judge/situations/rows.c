@@ -63,7 +63,8 @@ void situations_add_up(json_t *total, const json_t *rows) {
                       document_string(row, "description", ""));
       json_array_append_new(total, sum);
     }
-    const int64_t runs = document_integer(sum, "runs_reached", 0) + !is_missed(row);
+    const int64_t runs =
+        document_integer(sum, "runs_reached", 0) + document_integer(row, "runs_reached", !is_missed(row));
     document_set(sum, "count", document_integer(sum, "count", 0) + document_integer(row, "count", 0));
     document_set(sum, "runs_reached", runs);
     json_object_set(sum, "outside_all", json_object_get(row, "outside_all"));

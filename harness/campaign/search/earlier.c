@@ -1,0 +1,207 @@
+/* earlier.c: adds the summary of another search to this one, for --continue and `assay merge`. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/campaign/search/identity.h"
+#include "harness/campaign/search/internal.h"
+#include "harness/judge/situations/situations.h"
+
+json_t *search_read_summary(const char *path, struct error *error) {
+  json_t *summary = document_read(path, error);
+  if (!summary)
+    return NULL;
+  if (document_integer(summary, "search", SEARCH_FORMAT) != SEARCH_FORMAT)
+    error_set(error, ERR_BAD_INPUT, "%s has a newer format: use the version of Assay that wrote it", path);
+  else if (!json_is_array(json_object_get(summary, "findings")) ||
+           !json_is_array(json_object_get(summary, "faults")))
+    error_set(error, ERR_BAD_INPUT,
+              "%s is not the summary of a search: name a file such as store/search-NAME.json", path);
+  else
+    return summary;
+  json_decref(summary);
+  return NULL;
+}
+
+/* ---- Coverage ---- */
+
+static void absorb_faults(struct fault_pool *pool, const json_t *rows) {
+  for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++) {
+    const json_t *row = situations_find(rows, entry->fault->description.name);
+    entry->count += document_integer(row, "count", 0);
+    entry->count_if_valid += document_integer(row, "in_valid_runs", 0);
+  }
+}
+
+static int64_t episode_ns(const json_t *summary, size_t episode, const char *member) {
+  const json_t *row = json_object_get(json_object_get(summary, "episodes"), episodes[episode].name);
+  int64_t namesakes = 0;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    namesakes += strcmp(episodes[i].name, episodes[episode].name) == 0;
+  const double seconds = document_number(row, member, 0);
+  return seconds > 0 && seconds < 1e8 ? (int64_t)(seconds * 1e9) / namesakes : 0;
+}
+
+void search_absorb_coverage(struct search *search, const json_t *summary) {
+  const char *name;
+  json_t *values, *value;
+  size_t i;
+  series_absorb(&search->series, summary);
+  absorb_faults(&search->strategy.pool, json_object_get(summary, "faults"));
+  for (i = 0; i < STRATEGY_EPISODES; i++)
+    search->strategy.episodes[i].covered_ns += episode_ns(summary, i, "seconds");
+  json_object_foreach(json_object_get(summary, "settings"), name, values) {
+    json_array_foreach(values, i, value) search_note_setting(search, name, json_incref(value));
+  }
+  json_array_foreach(json_object_get(summary, "remarks"), i, value) {
+    if (json_is_string(value) && !document_lists(search->remarks, json_string_value(value)))
+      json_array_append(search->remarks, value);
+  }
+  for (enum variation variation = 0; variation < VARIATIONS; variation++)
+    if (document_lists(json_object_get(summary, "passed_variations"), variation_name(variation)))
+      search->strategy.variations[variation] = VARIATION_WORKS;
+  search->earlier_runs += document_integer(summary, "earlier_runs", 0);
+}
+
+void search_absorb_guidance(struct search *search, const json_t *summary) {
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    search->strategy.episodes[i].guide_ns += episode_ns(summary, i, "guide_seconds");
+}
+
+/* ---- Findings ---- */
+
+static struct finding finding_of_row(json_t *row) {
+  struct finding finding = {.document = json_incref(row),
+                            .is_imported = true,
+                            .weight = document_integer(row, "count", 1),
+                            .shrunk = json_incref(json_object_get(row, "shrunk") ?: json_null()),
+                            .key.crash = json_object_get(row, "place") ? row : NULL};
+  const json_t *kinds = json_object_get(row, "faults");
+  snprintf(finding.key.class.text, sizeof finding.key.class.text, "%s", document_string(row, "class", ""));
+  snprintf(finding.key.failure.text, sizeof finding.key.failure.text, "%s",
+           document_string(row, "failure", ""));
+  for (size_t i = 0; i < json_array_size(kinds); i++)
+    finding.key.kinds |= kinds_named(json_string_value(json_array_get(kinds, i)) ?: "");
+  return finding;
+}
+
+static void absorb_known(struct findings *findings, json_t *row) {
+  const char *file = document_string(row, "file", "");
+  struct finding *same = findings->first;
+  while (same && (strcmp(basename(same->known), basename(file)) != 0 ||
+                  !document_is(same->document, "title", document_string(row, "title", ""))))
+    same = same->next;
+  if (!same) {
+    struct finding known = finding_of_row(row);
+    known.known = xstrdup(file);
+    known.weight = 0;
+    known.messages = json_object();
+    same = findings_add(findings, known);
+  }
+  same->weight += document_integer(row, "count", 0);
+  json_object_update_missing(same->messages, json_object_get(row, "messages"));
+  findings_regroup(findings);
+}
+
+void search_absorb_findings(struct search *search, const json_t *summary, bool known) {
+  json_t *row;
+  size_t i;
+  json_array_foreach(json_object_get(summary, "findings"), i, row) {
+    if (document_boolean(row, "known", false) != known)
+      continue;
+    if (known)
+      absorb_known(&search->findings, row);
+    else
+      findings_add(&search->findings, finding_of_row(row));
+  }
+}
+
+/* ---- Continuing ---- */
+
+/* Each covered place counts as one crash. It then comes after the places that were missed, and before those
+ * that this search has covered. */
+static json_t *places_as_guide(const json_t *points) {
+  json_t *rows = json_array(), *row;
+  size_t i;
+  json_array_foreach(json_object_get(points, "places"), i, row) {
+    const char *fault = json_object_iter_key(json_object_iter(json_object_get(row, "crashes")));
+    if (!fault)
+      continue;
+    json_t *copy = json_copy(row);
+    json_object_update_new(copy, json_pack("{s:{s:i}, s:{}}", "crashes", fault, 1, "waits"));
+    json_array_append_new(rows, copy);
+  }
+  return json_pack("{s:o}", "places", rows);
+}
+
+static void take_as_guide(struct search *search, const json_t *summary) {
+  struct fault_pool *pool = &search->strategy.pool;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    search->strategy.episodes[i].guide_ns += episode_ns(summary, i, "seconds");
+  for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++)
+    entry->was_tested_before =
+        document_integer(situations_find(json_object_get(summary, "faults"), entry->fault->description.name),
+                         "count", 0) > 0;
+  if (document_integer(json_object_get(summary, CRASH_POINTS), "covered", 0) > 0)
+    search->guiding_places = places_as_guide(json_object_get(summary, CRASH_POINTS));
+}
+
+static void explain_guidance(struct search *search, const json_t *summary, const char *reason,
+                             bool has_findings) {
+  struct bytes text = {0};
+  int64_t count = 0;
+  for (size_t i = 0; !has_findings && i < json_array_size(json_object_get(summary, "findings")); i++)
+    count += !document_boolean(json_array_get(json_object_get(summary, "findings"), i), "known", false);
+  bytes_append_format(&text, "The earlier search only guided this one, because %s.", reason);
+  if (count > 0)
+    bytes_append_format(&text, " It had %s; use assay replay --confirm to check a fix.",
+                        quantity_of(count, "new finding").text);
+  fprintf(search->series.out, "%s\n", (const char *)text.data);
+  search->guidance = (char *)text.data;
+}
+
+int search_continue(struct search *search, const char *path, struct error *error) {
+  json_t *summary = search_read_summary(path, error), *tested = json_object_get(summary, "tested");
+  if (!summary)
+    return ERR_BAD_INPUT;
+  const char *difference = identity_difference(tested, search->tested, false);
+  const bool is_same = !difference && document_string(tested, "version", NULL);
+  const bool is_heir = is_same && search->settings->shard <= 1; /* The merge must count it only once. */
+  char reason[100];
+  search_absorb_guidance(search, summary);
+  pacing_inherit(&search->strategy.pacing, document_integer(summary, "failover_ms", 0));
+  if (is_heir)
+    search_absorb_findings(search, summary, false);
+  if (is_heir && !json_object_get(summary, "doubt")) {
+    search_absorb_coverage(search, summary);
+    search->earlier_runs +=
+        document_integer(summary, "seeds", 0) - document_integer(summary, "inconclusive", 0);
+  } else {
+    take_as_guide(search, summary);
+    snprintf(reason, sizeof reason, "it tested %s", tested ? difference ?: "" : "an unknown version");
+    explain_guidance(search, summary,
+                     difference ? reason
+                     : !is_same ? "the description has no `version`"
+                     : is_heir  ? "it was inconclusive"
+                                : "the first shard reports its results",
+                     is_same);
+  }
+  json_decref(summary);
+  return 0;
+}
+
+const char *search_write_places(struct search *search) {
+  if (!search->guiding_places)
+    return search->series.crash_points ? search->summary_path : NULL;
+  json_t *sum = NULL;
+  struct error error = {0};
+  crash_points_add_up(&sum, search->series.crash_points, true);
+  crash_points_add_up(&sum, search->guiding_places, true);
+  json_t *document = json_pack("{s:o}", CRASH_POINTS, sum);
+  if (search->places_path.size == 0)
+    bytes_append_format(&search->places_path, "%s.places", search->summary_path);
+  const int status = document_write((const char *)search->places_path.data, document, &error);
+  if (status != 0)
+    fprintf(stderr, "assay run: warning: %s\n", error.message);
+  json_decref(document);
+  return status == 0 ? (const char *)search->places_path.data : NULL;
+}

@@ -1,0 +1,71 @@
+#include "harness/campaign/search/identity.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/secrets/secrets.h"
+#include "base/version.h"
+#include "harness/cluster/version.h"
+#include "harness/common/document.h"
+#include "harness/store/system_copy.h"
+
+static json_t *digest_json(uint64_t digest) {
+  return json_sprintf("%016" PRIx64, digest);
+}
+
+static json_t *digest_of_members(const json_t *test, const char *const *members) {
+  uint64_t digest = 0;
+  for (; *members; members++) {
+    char *text = json_dumps(json_object_get(test, *members) ?: json_null(), JSON_ENCODE_ANY | JSON_SORT_KEYS);
+    mask_text(text, strlen(text), MASK_COMMAND);
+    digest = checksum_fold(digest, text, strlen(text));
+    free(text);
+  }
+  return digest_json(digest);
+}
+
+static uint64_t digest_of_files(const struct cluster_settings *cluster) {
+  struct bytes master = {0};
+  if (cluster->master_path[0] != '\0')
+    file_read(cluster->master_path, &master, NULL);
+  const uint64_t digest = cluster->system->directory ? system_digest(cluster->system->directory) : 0;
+  const uint64_t both = checksum_fold(digest, master.data, master.size);
+  bytes_free(&master);
+  return both;
+}
+
+json_t *identity_of(const struct settings *settings) {
+  /* These change the system, or what a pass promises. */
+  static const char *const members[] = {
+      "nodes",          "workers",     "old",       "journal",        "fence",
+      "session_policy", "bug",         "tls",       "reads",          "master_flags",
+      "workload",       "leave_out",   "crashes",   "calm",           "strict",
+      "allow",          "consistency", "settle_ns", "live_within_ns", NULL};
+  const struct system_description *system = settings->cluster.system;
+  char *version = system_version(&settings->cluster, "assay run");
+  if (!version && system->ours && settings_is_on_this_machine(settings))
+    version = xstrdup(version_commit());
+  json_t *test = settings_to_json(settings);
+  json_t *identity = json_pack("{s:o, s:o?, s:o, s:o, s:o}", "system", document_text(system->name), "version",
+                               version ? document_text(version) : NULL, "files",
+                               digest_json(digest_of_files(&settings->cluster)), "variables",
+                               digest_of_members(test, (const char *const[]){"variables", NULL}), "settings",
+                               digest_of_members(test, members));
+  json_decref(test);
+  free(version);
+  return identity;
+}
+
+const char *identity_difference(const json_t *one, const json_t *other, bool trusts_version) {
+  static const char *const members[][2] = {{"system", "another system"},
+                                           {"version", "another version"},
+                                           {"variables", "other values of the system's variables"},
+                                           {"settings", "other settings"},
+                                           {"files", "other files"}};
+  const size_t count = ARRAY_SIZE(members) - (trusts_version && document_string(one, "version", NULL));
+  for (size_t i = 0; i < count; i++)
+    if (!json_equal(json_object_get(one, members[i][0]), json_object_get(other, members[i][0])))
+      return members[i][1];
+  return NULL;
+}
