@@ -148,10 +148,11 @@ static enum job_review review_seed(void *context, struct job *job) {
 
 static void add_seed(struct series *series, uint64_t index) {
   struct settings *one = xmalloc(sizeof *one);
-  char title[40];
+  char title[80];
   *one = *series->settings;
   one->seed = (int64_t)(one->first_seed + index);
-  snprintf(title, sizeof title, "seed %" PRId64, one->seed);
+  snprintf(title, sizeof title, "seed %" PRId64 " (%" PRIu64 " of %" PRIu64 ")", one->seed, index + 1,
+           series->total);
   jobs_add_run(&series->jobs, one, title)->context = one;
 }
 

@@ -1,6 +1,7 @@
 #include "harness/campaign/jobs/capacity.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 
@@ -46,6 +47,13 @@ void capacity_sample(struct capacity *capacity, size_t runs) {
   capacity->most_runs = MAX(capacity->most_runs, runs);
 }
 
+/* Not every site enforces what Slurm allots. */
+static double quota_of_cores(void) {
+  const double allotted = strtod(getenv("SLURM_CPUS_PER_TASK") ?: "0", NULL);
+  return fmin(cgroup_processor_limit("/proc/self/cgroup", "/sys/fs/cgroup"),
+              allotted > 0 ? allotted : INFINITY);
+}
+
 int64_t capacity_review(struct capacity *capacity, int64_t run_ns) {
   const int64_t period_ns = capacity->sampled_ns - capacity->began_ns;
   const struct processor_ticks now = processor_ticks(), *before = &capacity->times;
@@ -56,7 +64,7 @@ int64_t capacity_review(struct capacity *capacity, int64_t run_ns) {
       .runs = (double)capacity->running_ns / (double)period_ns,
       .cores = now.cores,
       .busy = now.cores * (1 - ((double)now.idle - (double)before->idle) / (double)(now.all - before->all)),
-      .quota = cgroup_processor_limit("/proc/self/cgroup", "/sys/fs/cgroup"),
+      .quota = quota_of_cores(),
       .cores_per_run = (seconds_of_children() - capacity->earlier_seconds) * 1e9 / (double)capacity->ended_ns,
       .memory = fmin((double)capacity->memory, (double)memory_limit()),
       .memory_per_run = (double)(capacity->memory - capacity->least_memory) / (double)capacity->most_runs};

@@ -9,7 +9,7 @@
 struct usage {
   double runs;          /* The mean number of simultaneous runs */
   double cores, busy;   /* Those that the runs may use, and those that any process used */
-  double quota;         /* The limit of the cgroup, or INFINITY */
+  double quota;         /* What the cgroup and Slurm allow, or INFINITY */
   double cores_per_run; /* Likewise a mean */
   double memory, memory_per_run;
 };

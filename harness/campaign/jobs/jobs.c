@@ -57,7 +57,7 @@ static int64_t count_in(const struct jobs *jobs, enum job_state state) {
   return count;
 }
 
-static int64_t usable_limit(const struct jobs *jobs) {
+int64_t jobs_at_once(const struct jobs *jobs) {
   return MIN(jobs->limit, (int64_t)jobs->allowance);
 }
 
@@ -71,7 +71,7 @@ void jobs_begin(struct jobs *jobs) {
 
 bool jobs_have_room(const struct jobs *jobs) {
   return count_in(jobs, JOB_SUSPECTED) + count_in(jobs, JOB_REPEATING) == 0 &&
-         count_in(jobs, JOB_QUEUED) + count_in(jobs, JOB_RUNNING) < usable_limit(jobs);
+         count_in(jobs, JOB_QUEUED) + count_in(jobs, JOB_RUNNING) < jobs_at_once(jobs);
 }
 
 struct job *jobs_add(struct jobs *jobs, struct words words, const char *title) {
@@ -134,9 +134,9 @@ static void reduce(struct jobs *jobs) {
   if (jobs->has_reduced)
     return;
   jobs->has_reduced = true;
-  jobs->allowance = fmax(1, floor((double)usable_limit(jobs) / 2));
+  jobs->allowance = fmax(1, floor((double)jobs_at_once(jobs) / 2));
   fprintf(jobs->out, "  it passed alone; continuing with %s at once\n",
-          quantity_of(usable_limit(jobs), "run").text);
+          quantity_of(jobs_at_once(jobs), "run").text);
 }
 
 static void finish(struct jobs *jobs, struct job *job) {
@@ -178,7 +178,7 @@ static void advance(struct jobs *jobs, struct live *live) {
       job->state = JOB_ENDED;
       job->result = job->settings ? recover_result(job) : NULL;
     } else if (job->state == JOB_QUEUED && repeating + count_in(jobs, JOB_SUSPECTED) == 0 &&
-               running < usable_limit(jobs)) {
+               running < jobs_at_once(jobs)) {
       jobs->has_reduced = false;
       start(jobs, job, JOB_RUNNING);
     }

@@ -48,6 +48,8 @@ struct jobs {
 /* The caller sets `out`, `review`, `context` and `wanted`. */
 void jobs_begin(struct jobs *jobs);
 
+/* Returns how many runs may overlap now. */
+int64_t jobs_at_once(const struct jobs *jobs);
 /* Returns true if a new job would start at once. */
 bool jobs_have_room(const struct jobs *jobs);
 

@@ -118,13 +118,13 @@ void search_absorb_findings(struct search *search, const json_t *summary, bool k
 /* ---- Continuing ---- */
 
 /* Each covered place counts as one crash. It then comes after the places that were missed, and before those
- * that this search has covered. */
+ * that this search has covered. The places of findings count as missed. */
 static json_t *places_as_guide(const json_t *points) {
   json_t *rows = json_array(), *row;
   size_t i;
   json_array_foreach(json_object_get(points, "places"), i, row) {
     const char *fault = json_object_iter_key(json_object_iter(json_object_get(row, "crashes")));
-    if (!fault)
+    if (!fault || json_object_get(row, "avoided"))
       continue;
     json_t *copy = json_copy(row);
     json_object_update_new(copy, json_pack("{s:{s:i}, s:{}}", "crashes", fault, 1, "waits"));

@@ -48,7 +48,8 @@ static bool covers_place(const struct finding_key *own, const struct finding_key
   return has_failures || text_begins(text_of(own->class.text), text_of(CLASS_PANIC));
 }
 
-/* A panic is a failed restart if it happens to last until the end of its run. */
+/* A panic is a failed restart if it happens to last until the end of its run. A known one without a place
+ * must not hide that worse outcome. */
 static bool is_same_exit(const struct finding_key *panic, const struct finding_key *restart) {
   return text_begins(text_of(panic->class.text), text_of(CLASS_PANIC ": ")) &&
          strcmp(panic->class.text + strlen(CLASS_PANIC ": "), restart->failure.text) == 0;
@@ -66,7 +67,8 @@ static bool matches(const struct finding *finding, const struct finding_key *key
   /* A partition is only one way to a place. */
   const unsigned kinds = finding->key.kinds & (finding->key.crash ? kinds_named("power-loss") : ~0u);
   if (strcmp(finding->key.class.text, key->class.text) == 0 ||
-      (finding->key.crash && (is_same_exit(&finding->key, key) || is_same_exit(key, &finding->key))))
+      ((finding->key.crash || !finding->known) &&
+       (is_same_exit(&finding->key, key) || is_same_exit(key, &finding->key))))
     return message || (kinds_include(key->kinds, kinds) && covers_place(&finding->key, key)) ||
            may_share_place(finding, key);
   if (!finding->known || !own || !message)

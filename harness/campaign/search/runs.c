@@ -377,7 +377,7 @@ void search_take_result(struct search *search) {
   struct task *task = job->context;
   task->elapsed_ns = job->elapsed_ns;
   search->runs_ns += job->elapsed_ns;
-  search_note_trouble(search, job->result);
+  search_note_trouble(search, job->result, task->variation != VARIATION_NONE ? CHECKS_OF_SERVICE : 0);
   task->conclude(search, task, job->result);
   planned_run_free(&task->run);
   json_decref(task->trial);

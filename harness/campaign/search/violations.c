@@ -36,10 +36,10 @@ void search_discard(const struct search *search, json_t *result) {
 }
 
 /* A node that crashes at every start makes the test itself fail, which a search would otherwise tolerate. */
-static void note_undecided(struct search *search, const json_t *result) {
+static void note_undecided(struct search *search, const json_t *result, unsigned exempt) {
   struct judgement judgement = result_judgement(result);
   FOR_EACH_ENTRY (entry, &judgement) {
-    if (entry->status != IS_UNDECIDED || search->undecided.size > 0 ||
+    if (entry->status != IS_UNDECIDED || (exempt >> entry->check & 1) || search->undecided.size > 0 ||
         findings_cover(&search->findings, &(struct finding_key){entry->class, ~0u}))
       continue;
     if (document_lists(json_object_get(result, UNCONFIRMED), entry->class.text))
@@ -52,9 +52,9 @@ static void note_undecided(struct search *search, const json_t *result) {
   judgement_free(&judgement);
 }
 
-void search_note_trouble(struct search *search, const json_t *result) {
+void search_note_trouble(struct search *search, const json_t *result, unsigned exempt) {
   if (!search->shrinking)
-    note_undecided(search, result);
+    note_undecided(search, result, exempt);
   const char *error = document_string(result, "error", NULL);
   search->is_out_of_space |= document_boolean(result, "out_of_space", false) ||
                              (error && space_explains(search->settings->store, error));
@@ -126,7 +126,7 @@ bool search_add_violations(struct search *search, const json_t *result, unsigned
 /* ---- Shrinking ---- */
 
 static void on_try(void *context, json_t *result) {
-  search_note_trouble(context, result);
+  search_note_trouble(context, result, 0);
   if (!search_add_violations(context, result, 0, "shrinking"))
     search_discard(context, result);
 }
@@ -153,11 +153,13 @@ static void narrow(struct finding *finding, const json_t *faults) {
 }
 
 static void shrink(struct search *search, struct finding *finding, int64_t budget_ns) {
+  char jobs[COUNT_TEXT_SIZE];
+  snprintf(jobs, sizeof jobs, "%" PRId64, jobs_at_once(&search->series.jobs));
   const struct file_name output = finding_file(finding, "schedule-shrunk");
   const struct shrink_settings settings = {.request = {.program = "assay run",
                                                        .store = search->settings->store,
                                                        .run = document_string(finding->document, "run", ""),
-                                                       .jobs = search->settings->jobs_name,
+                                                       .jobs = jobs,
                                                        .is_own = true},
                                            .tries = 2,
                                            .budget_ns = budget_ns,

@@ -69,6 +69,7 @@ is "$(jq -c '[.findings[].class]' $summary)" '["lost data"]'
 expect 0 '' test -f "$(jq -r '.findings[0].file' $summary)"
 given 'nodes_5.*crowded:dead' 0 '' --for 1h --seeds 1..30 --jobs 4
 is "$(jq -c .failed_variations $summary)" '[]'
+given 'nodes_5.*crowded:dead nodes_5((?!crowded).)*$:failed' 0 'Not tested with another cluster size' --for 1h --seeds 1..30 --jobs 4
 
 # ---- Shrinking and replays give the same results with any number of jobs ----
 unset PEERS

@@ -103,6 +103,18 @@ Test(findings, only_neighbours_with_one_failure_are_one_finding) {
   findings_free(&findings);
 }
 
+Test(findings, without_a_place_only_a_new_panic_covers_its_failed_restart) {
+  for (int is_known = 0; is_known < 2; is_known++) {
+    struct findings findings = {0};
+    const struct finding_key restart = {
+        {"failed restart"}, kinds_named("kill"), .failure = {"panic no state"}};
+    findings_add(&findings, (struct finding){{{"panic after restart: panic no state"}, kinds_named("kill")},
+                                             .known = is_known ? xstrdup("file") : NULL});
+    cr_expect_eq(findings_cover(&findings, &restart) == NULL, is_known);
+    findings_free(&findings);
+  }
+}
+
 Test(findings, a_panic_and_a_failed_restart_with_its_message_are_one_finding) {
   struct findings findings = {0};
   const struct finding *restart = add_at(&findings, "write state", "resize state", "panic no state");

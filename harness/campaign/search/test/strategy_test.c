@@ -256,3 +256,20 @@ Test(strategy, most_runs_avoid_a_known_finding) {
   }
   cr_expect(kills[1] > 10 && kills[1] < kills[0] * 2 / 3, "%d and %d", kills[0], kills[1]);
 }
+
+Test(strategy, two_thirds_of_a_long_search_are_under_load) {
+  for (int64_t overhead_ns = NS_PER_S; overhead_ns <= 45 * NS_PER_S; overhead_ns += 4 * NS_PER_S) {
+    int64_t load_ns = 0, total_ns = 0;
+    strategy_free(&strategy);
+    strategy_init(&strategy, &settings);
+    for (int64_t seed = 0; total_ns < HOUR_NS; seed++) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, seed, HOUR_NS - total_ns, &run));
+      load_ns += run.settings.time_ns;
+      total_ns += run.settings.time_ns + overhead_ns;
+      finish(&run, true);
+      strategy_note_overhead(&strategy, overhead_ns);
+    }
+    cr_expect_geq(3 * load_ns, 2 * total_ns, "with %d s of overhead", (int)(overhead_ns / NS_PER_S));
+  }
+}
