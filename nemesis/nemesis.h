@@ -320,6 +320,9 @@ int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, stru
 int nemesis_check_roles(const struct system_description *system, size_t nodes,
                         const struct nemesis_options *options, struct error *error);
 
+/* Returns true if the nodes of this system create entries in the machine's /tmp or /dev/shm. */
+bool nemesis_shares_temporary(const struct system_description *system);
+
 /* Returns the rows of places in a result or a search's summary, or NULL with ERR_BAD_INPUT. */
 struct json_t *nemesis_read_places(const char *path, struct error *error);
 

@@ -119,6 +119,10 @@ json_t *nemesis_read_places(const char *path, struct error *error) {
   return rows;
 }
 
+bool nemesis_shares_temporary(const struct system_description *system) {
+  return cluster_shares_temporary(system);
+}
+
 unsigned nemesis_unobservable_counters(const struct cluster *cluster) {
   const struct system_description *system = cluster->system;
   const unsigned logs = cluster->local && !system->external ? 0 : BLIND_TO_LOGS;

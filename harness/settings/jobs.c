@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "harness/settings/target.h"
-#include "nemesis/cluster/cluster.h"
 
 int jobs_parse(const char *text, int64_t *jobs, struct error *error) {
   *jobs = text ? JOBS_AUTO : 1;
@@ -18,7 +17,7 @@ static bool shares_files(const struct system_description *system) {
   for (size_t i = 0; i < system->role_count; i++)
     if (strstr(system->roles[i].start, "RUN"))
       return false;
-  return cluster_shares_temporary(system);
+  return nemesis_shares_temporary(system);
 }
 
 int jobs_check_isolation(const struct settings *settings, struct error *error) {

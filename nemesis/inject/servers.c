@@ -242,7 +242,7 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   if ((touches & TOUCHES_PROCESSES) && server->listener != 0)
     count(present, "servers_missed",
           find_listener(server, node) == server->listener && port_holder(node, server->listener) == 0);
-  /* A server that was still starting, or had no client yet, cannot be told from a helper. */
+  /* A server that was still starting, or had no client yet, looks like a helper. */
   else if ((touches & TOUCHES_PROCESSES) && node->pid < 0 && node->network >= 0 &&
            node->cluster->system->one_process)
     count(present, "listeners_left", port_listener(node, server->port) != 0);

@@ -160,7 +160,7 @@ static void finish(struct jobs *jobs, struct job *job) {
   }
   if (result_verdict(result) == RUN_VALID)
     reduce(jobs);
-  overload_compare(job->result, result);
+  overload_compare(job->result, result, job->settings ? &job->settings->strict : NULL);
   json_decref(job->result);
   job->result = result;
 }

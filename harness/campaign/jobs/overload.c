@@ -124,11 +124,11 @@ static bool shows(const struct judgement *judgement, const struct entry *wanted)
   return false;
 }
 
-void overload_compare(const json_t *crowded, json_t *alone) {
+void overload_compare(const json_t *crowded, json_t *alone, const struct strictness *strict) {
   const char *run = document_string(crowded, "run", "");
   const bool has_passed = result_verdict(alone) == RUN_VALID;
   struct judgement before = result_judgement(crowded), judgement = result_judgement(alone);
-  bool is_dismissed = has_passed && !result_is_invalid(crowded);
+  bool is_dismissed = false;
   json_object_set_new(alone, CROWDED_RUN, document_text(run));
   FOR_EACH_ENTRY (entry, &before) {
     const enum overload_effect effect = effect_of_entry(crowded, entry);
@@ -142,9 +142,12 @@ void overload_compare(const json_t *crowded, json_t *alone) {
     leave_undecided(alone, &judgement.entries[judgement.count - 1], run, "did not recur alone");
   }
   judgement.check = CHECK_COMPLETION;
-  if (is_dismissed)
-    add_caveat(&judgement, "overload", "This run was repeated alone. Beside others, %s had ended with: %s",
-               run, document_string(crowded, "sentence", ""));
+  if (is_dismissed || (has_passed && !result_is_invalid(crowded)))
+    add_caveat(&judgement, is_dismissed ? "overload" : "repeated alone",
+               "This run was repeated alone. Beside others, %s had ended with: %s", run,
+               document_string(crowded, "sentence", ""));
+  if (strict && entry_verdict(judgement_lead(&judgement)) == RUN_VALID)
+    judgement_reject_caveats(&judgement, strict);
   judgement_free(&before);
   judgement_conclude(&judgement, alone);
 }

@@ -70,7 +70,7 @@ enum job_review search_review(void *context, struct job *job);
 
 /* Notes a full disk, and a possible violation that the result leaves undecided, other than of the checks in
  * `exempt`. */
-void search_note_trouble(struct search *search, const json_t *result, unsigned exempt);
+void search_note_problems(struct search *search, const json_t *result, unsigned exempt);
 /* Adds the violations of a result, other than those of the checks in the bit set `exempt`. Returns true if
  * its run is worth keeping. A try of the shrinker adds only what is new. */
 bool search_add_violations(struct search *search, const json_t *result, unsigned exempt, const char *episode);

@@ -259,7 +259,7 @@ static void conclude_control(struct search *search, struct task *task, json_t *r
   launch_control(search, task);
 }
 
-/* A run that waited in vain for recovery says nothing about the time of a start. */
+/* A run that did not recover says nothing about the time of a start. */
 static void note_overhead(struct search *search, const struct task *task, const json_t *result) {
   const int64_t overhead_ns = task->elapsed_ns - task->settings.time_ns;
   if (overhead_ns <= 0)
@@ -377,7 +377,7 @@ void search_take_result(struct search *search) {
   struct task *task = job->context;
   task->elapsed_ns = job->elapsed_ns;
   search->runs_ns += job->elapsed_ns;
-  search_note_trouble(search, job->result, task->variation != VARIATION_NONE ? CHECKS_OF_SERVICE : 0);
+  search_note_problems(search, job->result, task->variation != VARIATION_NONE ? CHECKS_OF_SERVICE : 0);
   task->conclude(search, task, job->result);
   planned_run_free(&task->run);
   json_decref(task->trial);

@@ -52,7 +52,7 @@ static void note_undecided(struct search *search, const json_t *result, unsigned
   judgement_free(&judgement);
 }
 
-void search_note_trouble(struct search *search, const json_t *result, unsigned exempt) {
+void search_note_problems(struct search *search, const json_t *result, unsigned exempt) {
   if (!search->shrinking)
     note_undecided(search, result, exempt);
   const char *error = document_string(result, "error", NULL);
@@ -126,7 +126,7 @@ bool search_add_violations(struct search *search, const json_t *result, unsigned
 /* ---- Shrinking ---- */
 
 static void on_try(void *context, json_t *result) {
-  search_note_trouble(context, result, 0);
+  search_note_problems(context, result, 0);
   if (!search_add_violations(context, result, 0, "shrinking"))
     search_discard(context, result);
 }

@@ -107,6 +107,20 @@ struct entry *judgement_lead(const struct judgement *judgement) {
   return lead;
 }
 
+void judgement_reject_caveats(struct judgement *judgement, const struct strictness *strict) {
+  judgement->check = CHECK_SITUATIONS;
+  struct bytes codes = {0}, reason = {0};
+  FOR_EACH_ENTRY (entry, judgement)
+    if (entry->status == IS_CAVEAT)
+      strict_collect(strict, entry->warning ?: &warning_kinds[WARNING_PARTIAL_CHECK], &codes);
+  if (codes.size > 0) {
+    strict_append_reason(&reason, &codes);
+    add_gap(judgement, "strict", "%s.", (const char *)reason.data)->is_essential = true;
+  }
+  bytes_free(&codes);
+  bytes_free(&reason);
+}
+
 /* Appends the classes of the entries with `status`, other than that of `lead`. Appends only their number if
  * `tail` would exceed `room`. */
 static void append_classes(const struct judgement *judgement, const struct entry *lead,

@@ -91,6 +91,9 @@ enum run_class entry_verdict(const struct entry *entry);
  * the result may be NULL. */
 struct entry *judgement_lead(const struct judgement *judgement);
 
+/* Makes a pass vacuous if --strict rejects one of its caveats. */
+void judgement_reject_caveats(struct judgement *judgement, const struct strictness *strict);
+
 /* Returns the lead's text as one line, with a mention of the other findings. */
 struct sentence {
   char text[SENTENCE_MAX + 1];

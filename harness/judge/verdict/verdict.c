@@ -155,16 +155,7 @@ static bool judge_strictly(const struct run_evidence *evidence, struct judgement
                          json_object_iter_key(first),
                          json_string_value(json_object_iter_value(first)) ?: "?"),
               "Choose the faults with --nemesis or the key `faults`.");
-  struct bytes codes = {0}, reason = {0};
-  FOR_EACH_ENTRY (entry, judgement)
-    if (entry->status == IS_CAVEAT)
-      strict_collect(&settings->strict, entry->warning ?: &warning_kinds[WARNING_PARTIAL_CHECK], &codes);
-  if (codes.size > 0) {
-    strict_append_reason(&reason, &codes);
-    add_gap(judgement, "strict", "%s.", (const char *)reason.data)->is_essential = true;
-  }
-  bytes_free(&codes);
-  bytes_free(&reason);
+  judgement_reject_caveats(judgement, &settings->strict);
   return false;
 }
 

@@ -53,8 +53,9 @@ describe
 
 # ---- Overload ----
 overload() { # ARGUMENTS…
-  given 'crowded:dead' 0 '^Caveat in .*repeated alone.*\[overload\]' "$@"
-  given 'crowded:failed' 0 'passed alone; continuing with 2 runs' "$@"
+  given 'crowded:dead' 0 '^Caveat in .*repeated alone.*\[overload, weakens' "$@"
+  given 'crowded:dead' 2 'strict' "$@" --strict --seeds 1..4
+  given 'crowded:failed' 0 'passed alone; continuing with 2 runs' "$@" --strict
   given 'seed_2_:dead' 1 '^repeating seed 2.* alone' "$@"
   given 'seed_2_.*crowded:alarm' 2 'log error: ALARM.* did not recur alone' "$@"
   given 'seed_2_.*crowded:late' 2 'did not recur alone' "$@"

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -S
-"""Stands in for `assay run` in e2e-parallel. It injects each requested fault once, and logs itself in the file `calls`.
+"""Replaces `assay run` in e2e-parallel. It injects each requested fault once, and logs itself in the file `calls`.
 
 BUGS has words such as pause:lost, which add a result to the runs that match the pattern. The pattern sees the command, its
 faults, and the word `crowded` if another run was alive at the same time.
