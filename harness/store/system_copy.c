@@ -20,6 +20,7 @@
 
 struct copy {
   const char *folder, *run; /* Without a run, the files only go into `digest`. */
+  const char *ignored;
   uint64_t digest;
   char *shipped; /* The real path of the shipped systems, which share files through links; may be NULL */
   bool large;
@@ -207,6 +208,11 @@ static bool take_mentioned(struct copy *copy) {
     char *path = copy->waiting.items[i];
     if (*path == '\0' || !is_mentioned(copy, path))
       continue;
+    char *full = path_join(copy->folder, path);
+    const bool is_ignored = copy->ignored && file_is_same(full, copy->ignored);
+    free(full);
+    if (is_ignored)
+      continue;
     const char *reason = take(copy, path);
     copy->digest = checksum_fold(copy->digest, path, strlen(path));
     if (reason)
@@ -217,7 +223,7 @@ static bool take_mentioned(struct copy *copy) {
   return took;
 }
 
-static uint64_t take_all(const char *folder, const char *run, bool large) {
+static uint64_t take_all(const char *folder, const char *run, bool large, const char *ignored) {
   assert(folder[0] == '/');
   char *shipped = system_shipped_directory(), *description = path_join(folder, "system"),
        *list = run ? path_join(run, SYSTEM_OMITTED_FILE) : NULL;
@@ -226,6 +232,7 @@ static uint64_t take_all(const char *folder, const char *run, bool large) {
                       .run = run,
                       .shipped = realpath(shipped, NULL),
                       .large = large,
+                      .ignored = ignored,
                       .is_readable = stat(description, &info) == 0 && (info.st_mode & 0044) != 0,
                       .mentioned = json_object(),
                       .omitted = json_object()};
@@ -248,9 +255,9 @@ static uint64_t take_all(const char *folder, const char *run, bool large) {
 }
 
 void system_copy(const char *folder, const char *run, bool large) {
-  take_all(folder, run, large);
+  take_all(folder, run, large, NULL);
 }
 
-uint64_t system_digest(const char *folder) {
-  return take_all(folder, NULL, true);
+uint64_t system_digest(const char *folder, const char *ignored) {
+  return take_all(folder, NULL, true, ignored);
 }

@@ -16,8 +16,8 @@
  * others, such as a compiled client. A failure does not affect the run. */
 void system_copy(const char *folder, const char *run, bool large);
 
-/* Returns a checksum of those files. Of one that would be omitted, only the name counts, and the size and
- * time if it is too large. */
-uint64_t system_digest(const char *folder);
+/* Returns a checksum of those files, without the directory `ignored`, which may be NULL. Of one that would be
+ * omitted, only the name counts, and the size and time if it is too large. */
+uint64_t system_digest(const char *folder, const char *ignored);
 
 #endif

@@ -130,11 +130,11 @@ static bool review(struct jobs *jobs, struct job *job) {
 }
 
 /* The runs of one round suffer together, so they cause only one reduction. */
-static void reduce(struct jobs *jobs) {
+static void reduce(struct jobs *jobs, const struct job *job) {
   if (jobs->has_reduced)
     return;
   jobs->has_reduced = true;
-  jobs->allowance = fmax(1, floor((double)jobs_at_once(jobs) / 2));
+  jobs->allowance = fmax(1, floor((double)job->company / 2));
   fprintf(jobs->out, "  it passed alone; continuing with %s at once\n",
           quantity_of(jobs_at_once(jobs), "run").text);
 }
@@ -145,10 +145,15 @@ static void finish(struct jobs *jobs, struct job *job) {
   if (!result && job->settings)
     result = recover_result(job);
   const int64_t fitting = jobs->wanted == JOBS_AUTO ? capacity_review(&jobs->capacity, job->elapsed_ns) : 0;
-  if (fitting > 0)
+  if (fitting > 0 && MIN(fitting, JOBS_MAX) != jobs->limit) {
     jobs->limit = MIN(fitting, JOBS_MAX);
+    fprintf(jobs->out, "the machine has room for %s at once\n", quantity_of(jobs->limit, "run").text);
+  }
   if (job->state == JOB_RUNNING) {
     job->result = result;
+    if (job->is_crowded)
+      json_object_update_missing_new(
+          result, json_pack("{s:I}", IDLE_PERCENT, (json_int_t)capacity_idle_percent(job->ticks)));
     if (!review(jobs, job))
       jobs->allowance += 1 / jobs->allowance;
     return;
@@ -159,7 +164,7 @@ static void finish(struct jobs *jobs, struct job *job) {
     return;
   }
   if (result_verdict(result) == RUN_VALID)
-    reduce(jobs);
+    reduce(jobs, job);
   overload_compare(job->result, result, job->settings ? &job->settings->strict : NULL);
   json_decref(job->result);
   job->result = result;
@@ -180,6 +185,8 @@ static void advance(struct jobs *jobs, struct live *live) {
     } else if (job->state == JOB_QUEUED && repeating + count_in(jobs, JOB_SUSPECTED) == 0 &&
                running < jobs_at_once(jobs)) {
       jobs->has_reduced = false;
+      job->company = jobs_at_once(jobs);
+      job->ticks = processor_ticks();
       start(jobs, job, JOB_RUNNING);
     }
   }

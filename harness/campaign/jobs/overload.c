@@ -5,6 +5,8 @@
 #include "base/operations/consistency.h"
 #include "harness/judge/places/places.h"
 
+#define IDLE_PERCENT_MAX 50
+
 static bool mentions(const char *text, const char *const *words) {
   while (*words && !strcasestr(text, *words))
     words++;
@@ -119,7 +121,7 @@ void overload_doubt(json_t *crowded, const char *spared) {
 
 static bool shows(const struct judgement *judgement, const struct entry *wanted) {
   FOR_EACH_ENTRY (entry, judgement)
-    if (entry->status == IS_VIOLATED && strcmp(entry->class.text, wanted->class.text) == 0)
+    if (entry->status <= wanted->status && strcmp(entry->class.text, wanted->class.text) == 0)
       return true;
   return false;
 }
@@ -132,14 +134,19 @@ void overload_compare(const json_t *crowded, json_t *alone, const struct strictn
   json_object_set_new(alone, CROWDED_RUN, document_text(run));
   FOR_EACH_ENTRY (entry, &before) {
     const enum overload_effect effect = effect_of_entry(crowded, entry);
-    if (effect == OVERLOAD_NONE || shows(&judgement, entry))
+    const bool is_open_crash = entry->check == CHECK_CRASH && entry->status == IS_UNDECIDED;
+    const bool is_hang = effect == OVERLOAD_DEADLINE && entry->check == CHECK_LIVENESS &&
+                         document_integer(crowded, IDLE_PERCENT, 0) > IDLE_PERCENT_MAX;
+    if ((effect == OVERLOAD_NONE && !is_open_crash) || shows(&judgement, entry))
       continue;
-    if (effect == OVERLOAD_DEADLINE && (has_passed || result_is_invalid(alone))) {
+    if (effect == OVERLOAD_DEADLINE && !is_hang && (has_passed || result_is_invalid(alone))) {
       is_dismissed = true;
       continue;
     }
     judgement_copy(&judgement, entry);
-    leave_undecided(alone, &judgement.entries[judgement.count - 1], run, "did not recur alone");
+    leave_undecided(alone, &judgement.entries[judgement.count - 1], run,
+                    is_hang ? "did not recur alone, but the machine was mostly idle, so it may be a rare hang"
+                            : "did not recur alone");
   }
   judgement.check = CHECK_COMPLETION;
   if (is_dismissed || (has_passed && !result_is_invalid(crowded)))

@@ -6,8 +6,18 @@
 #include "harness/campaign/search/internal.h"
 #include "harness/judge/situations/situations.h"
 
+#define SUMMARY_BYTES_MAX ((size_t)1 << 30)
+
 json_t *search_read_summary(const char *path, struct error *error) {
-  json_t *summary = document_read(path, error);
+  struct bytes text = {0};
+  json_error_t cause;
+  /* That of a long search with many jobs is too large for document_read(). */
+  const int status = file_read_regular(path, SUMMARY_BYTES_MAX, &text, error);
+  json_t *summary = status == 0 ? json_loadb((const char *)text.data ?: "", text.size, 0, &cause) : NULL;
+  bytes_free(&text);
+  if (!summary && status == 0)
+    error_set(error, ERR_BAD_INPUT, "%s:%d: the summary is incomplete or no JSON (%s)", path, cause.line,
+              shown(cause.text));
   if (!summary)
     return NULL;
   if (document_integer(summary, "search", SEARCH_FORMAT) != SEARCH_FORMAT)
@@ -151,47 +161,78 @@ static void explain_guidance(struct search *search, const json_t *summary, const
   int64_t count = 0;
   for (size_t i = 0; !has_findings && i < json_array_size(json_object_get(summary, "findings")); i++)
     count += !document_boolean(json_array_get(json_object_get(summary, "findings"), i), "known", false);
-  bytes_append_format(&text, "The earlier search only guided this one, because %s.", reason);
+  bytes_append_format(&text, "The earlier search only guided this one, because %s", reason);
   if (count > 0)
     bytes_append_format(&text, " It had %s; use assay replay --confirm to check a fix.",
                         quantity_of(count, "new finding").text);
-  fprintf(search->series.out, "%s\n", (const char *)text.data);
+  fprintf(search->series.out, "%s\n", shown((const char *)text.data));
   search->guidance = (char *)text.data;
+}
+
+/* Its coverage was a pass only because of those findings. */
+static bool has_lost_known(const struct search *search, const json_t *summary) {
+  const json_t *row;
+  size_t i;
+  json_array_foreach(json_object_get(summary, "findings"), i, row) {
+    const struct finding *at = search->findings.first;
+    while (at && !(at->known && strcmp(basename(at->known), basename(document_string(row, "file", ""))) == 0))
+      at = at->next;
+    if (!at && document_boolean(row, "known", false) && document_integer(row, "count", 0) > 0)
+      return true;
+  }
+  return false;
+}
+
+/* Appends why the coverage of a summary does not count, if so. */
+static void append_objection(const struct search *search, const json_t *summary, bool is_same,
+                             struct bytes *text) {
+  const json_t *tested = json_object_get(summary, "tested"), *doubt = json_object_get(summary, "doubt");
+  const char *difference = tested ? identity_difference(tested, search->tested, false) : "an unknown version";
+  if (difference)
+    bytes_append_format(text, "it tested %s.", difference);
+  else if (!is_same)
+    bytes_append_format(text, "the description has no `version`.");
+  else if (search->settings->shard > 1) /* The merge must count it only once. */
+    bytes_append_format(text, "the first shard reports its results.");
+  else if (doubt)
+    bytes_append_format(text, "it ended with \"%s\"", document_string(doubt, "sentence", ""));
+  else if (has_lost_known(search, summary))
+    bytes_append_format(text, "one of its findings is no longer marked as known.");
 }
 
 int search_continue(struct search *search, const char *path, struct error *error) {
   json_t *summary = search_read_summary(path, error), *tested = json_object_get(summary, "tested");
   if (!summary)
     return ERR_BAD_INPUT;
-  const char *difference = identity_difference(tested, search->tested, false);
-  const bool is_same = !difference && document_string(tested, "version", NULL);
-  const bool is_heir = is_same && search->settings->shard <= 1; /* The merge must count it only once. */
-  char reason[100];
+  const bool is_same =
+      !identity_difference(tested, search->tested, false) && document_string(tested, "version", NULL);
+  struct bytes objection = {0};
+  char *text = json_dumps(summary, JSON_SORT_KEYS);
+  search->continued = checksum(text, strlen(text));
+  free(text);
+  append_objection(search, summary, is_same, &objection);
   search_absorb_guidance(search, summary);
   pacing_inherit(&search->strategy.pacing, document_integer(summary, "failover_ms", 0));
-  if (is_heir)
+  if (is_same && search->settings->shard <= 1)
     search_absorb_findings(search, summary, false);
-  if (is_heir && !json_object_get(summary, "doubt")) {
+  if (objection.size == 0) {
     search_absorb_coverage(search, summary);
     search->earlier_runs +=
         document_integer(summary, "seeds", 0) - document_integer(summary, "inconclusive", 0);
   } else {
     take_as_guide(search, summary);
-    snprintf(reason, sizeof reason, "it tested %s", tested ? difference ?: "" : "an unknown version");
-    explain_guidance(search, summary,
-                     difference ? reason
-                     : !is_same ? "the description has no `version`"
-                     : is_heir  ? "it was inconclusive"
-                                : "the first shard reports its results",
-                     is_same);
+    explain_guidance(search, summary, (const char *)objection.data, is_same);
   }
+  bytes_free(&objection);
   json_decref(summary);
   return 0;
 }
 
 const char *search_write_places(struct search *search) {
-  if (!search->guiding_places)
-    return search->series.crash_points ? search->summary_path : NULL;
+  if (!search->guiding_places && !search->series.crash_points)
+    return NULL;
+  if (!search->guiding_places && search->settings->jobs == 1) /* Only then is the summary always current. */
+    return search->summary_path;
   json_t *sum = NULL;
   struct error error = {0};
   crash_points_add_up(&sum, search->series.crash_points, true);

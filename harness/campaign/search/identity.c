@@ -10,6 +10,8 @@
 #include "harness/common/document.h"
 #include "harness/store/system_copy.h"
 
+#define FILE_BYTES_MAX ((size_t)1 << 30)
+
 static json_t *digest_json(uint64_t digest) {
   return json_sprintf("%016" PRIx64, digest);
 }
@@ -25,17 +27,25 @@ static json_t *digest_of_members(const json_t *test, const char *const *members)
   return digest_json(digest);
 }
 
-static uint64_t digest_of_files(const struct cluster_settings *cluster) {
-  struct bytes master = {0};
-  if (cluster->master_path[0] != '\0')
-    file_read(cluster->master_path, &master, NULL);
-  const uint64_t digest = cluster->system->directory ? system_digest(cluster->system->directory) : 0;
-  const uint64_t both = checksum_fold(digest, master.data, master.size);
-  bytes_free(&master);
-  return both;
+/* Ignores anything but a regular file. */
+static uint64_t fold_file(uint64_t digest, const char *path) {
+  struct bytes content = {0};
+  if (file_read_regular(path, FILE_BYTES_MAX, &content, NULL) == 0)
+    digest = checksum_fold(digest, content.data, content.size);
+  bytes_free(&content);
+  return digest;
 }
 
-json_t *identity_of(const struct settings *settings) {
+/* A variable may name a build or a configuration outside the folder. */
+static uint64_t digest_of_files(const struct cluster_settings *cluster, const char *known_directory) {
+  const struct system_description *system = cluster->system;
+  uint64_t digest = system->directory ? system_digest(system->directory, known_directory) : 0;
+  for (size_t i = 0; i < system->variables.count; i++)
+    digest = fold_file(digest, getenv(system->variables.items[i]) ?: "");
+  return fold_file(digest, cluster->master_path);
+}
+
+json_t *identity_of(const struct settings *settings, const char *known_directory) {
   /* These change the system, or what a pass promises. */
   static const char *const members[] = {
       "nodes",          "workers",     "old",       "journal",        "fence",
@@ -49,7 +59,7 @@ json_t *identity_of(const struct settings *settings) {
   json_t *test = settings_to_json(settings);
   json_t *identity = json_pack("{s:o, s:o?, s:o, s:o, s:o}", "system", document_text(system->name), "version",
                                version ? document_text(version) : NULL, "files",
-                               digest_json(digest_of_files(&settings->cluster)), "variables",
+                               digest_json(digest_of_files(&settings->cluster, known_directory)), "variables",
                                digest_of_members(test, (const char *const[]){"variables", NULL}), "settings",
                                digest_of_members(test, members));
   json_decref(test);

@@ -6,7 +6,7 @@
 #include "harness/settings/settings.h"
 
 /* Runs the description's command `version`. Returns the member "tested" of a summary. */
-json_t *identity_of(const struct settings *settings);
+json_t *identity_of(const struct settings *settings, const char *known_directory);
 
 /* Returns a phrase such as "another version" for the first difference, or NULL. Machines may build one
  * version with different results, so `trusts_version` ignores the files if a version is stated. */

@@ -37,6 +37,7 @@ struct search {
   json_t *tested;            /* See identity.h. */
   /* From other searches */
   json_t *remarks;        /* Sentences on the limits of their coverage */
+  uint64_t continued;     /* A checksum of the summary of --continue, or 0 */
   int64_t earlier_runs;   /* Those of --continue whose coverage counts */
   char *guidance;         /* Says why it does not; may be NULL */
   json_t *guiding_places; /* Likewise */

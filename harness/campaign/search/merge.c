@@ -79,7 +79,7 @@ static void restore_list(const json_t *array, struct flag_list *list) {
     list->items[list->count++] = json_string_value(json_array_get(array, i)) ?: "";
 }
 
-/* The inverse of search_plan(), as far as the verdict and its sentence need it. */
+/* Reads the plan of a summary, as far as the verdict and its sentence need it. */
 static void restore_settings(struct merge *merge, const json_t *plan) {
   static char some_probe[] = "probe";
   struct settings *settings = &merge->settings;
@@ -155,6 +155,23 @@ static void absorb_runs(struct search *search, json_t *shard) {
 
 /* ---- The verdict ---- */
 
+/* Returns true if the counts of a finished shard add up, and its other members explain its verdict. */
+static bool is_coherent(const json_t *shard) {
+  const json_t *first = json_array_get(json_object_get(shard, "findings"), 0),
+               *doubt = json_object_get(shard, "doubt");
+  const int64_t runs = document_integer(shard, "seeds", -1);
+  int64_t sum = 0;
+  for (enum run_class class = 0; class < RUN_CLASSES; class ++)
+    sum += document_integer(shard, run_class_names[class], 0);
+  if (sum != runs || runs != (int64_t)json_array_size(json_object_get(shard, "runs")))
+    return false;
+  if (first && !document_boolean(first, "known", false))
+    return result_is_invalid(shard);
+  const bool leaves_requirements = document_integer(json_object_get(shard, "plan"), "shards", 0) > 1;
+  return doubt || (runs > 0 && document_is(shard, "verdict", "valid")) ||
+         (!leaves_requirements && document_is(shard, "verdict", "vacuous"));
+}
+
 /* Returns false if the shard belongs to another search, so that only its findings count. */
 static bool check_shard(struct merge *merge, size_t index) {
   const json_t *first = json_array_get(merge->shards, 0), *shard = json_array_get(merge->shards, index),
@@ -163,7 +180,7 @@ static bool check_shard(struct merge *merge, size_t index) {
   const char *difference =
       identity_difference(json_object_get(first, "tested"), json_object_get(shard, "tested"), true);
   if (!difference && !json_equal(json_object_get(first, "plan"), json_object_get(shard, "plan")))
-    difference = "with another --seed, --nemesis, --require or number of shards";
+    difference = "with another --seed, --nemesis, --require, --continue or number of shards";
   if (difference)
     add_problem(merge, number, "unknown",
                 json_sprintf("Shard %" PRId64 " differs from shard %" PRId64 ": it tested %s.", number,
@@ -174,6 +191,9 @@ static bool check_shard(struct merge *merge, size_t index) {
         json_sprintf("Shard %" PRId64 " has several summaries; name only those of one search.", number));
   else if (document_boolean(shard, "interrupted", true))
     add_problem(merge, number, "unknown", json_sprintf("Shard %" PRId64 " did not finish.", number));
+  else if (!is_coherent(shard))
+    add_problem(merge, number, "unknown",
+                json_sprintf("The summary of shard %" PRId64 " contradicts itself.", number));
   else if (doubt)
     add_problem(merge, number, result_verdict(doubt) == RUN_FAILED ? NULL : "unknown",
                 json_sprintf("In shard %" PRId64 ": %s", number, document_string(doubt, "sentence", "")));
@@ -218,7 +238,7 @@ static int conclude(struct merge *merge, struct error *error) {
   size_t i;
   search->is_finished = true;
   search->is_merged = true;
-  search->tested = json_incref(json_object_get(first, "tested"));
+  search->tested = json_copy(json_object_get(first, "tested"));
   search->summary_path = xstrdup(merge->given->output);
   search->guidance = json_is_string(json_object_get(first, "guidance"))
                          ? xstrdup(document_string(first, "guidance", ""))
@@ -230,6 +250,8 @@ static int conclude(struct merge *merge, struct error *error) {
     search_absorb_findings(search, shard, true);
     if (!check_shard(merge, i))
       continue;
+    if (identity_difference(search->tested, json_object_get(shard, "tested"), false))
+      json_object_set_new(search->tested, "files", json_null()); /* No later search has tested all of them. */
     absorb_pool(&search->strategy.pool, json_object_get(shard, "faults"));
     search_absorb_coverage(search, shard);
   }

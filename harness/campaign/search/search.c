@@ -9,6 +9,8 @@
 #include "harness/common/stops.h"
 #include "harness/store/store.h"
 
+#define STORING_PART 10 /* Storing takes at most this part of the time. */
+
 static bool has_more_runs(const struct search *search) {
   const struct settings *settings = search->settings;
   if (search->failure || (settings->stop_at_first && findings_count_new(&search->findings) > 0) ||
@@ -45,14 +47,24 @@ static void point_latest(const struct search *search) {
   free(target);
 }
 
+/* With many jobs, rewriting a long summary after each run would hold them up. New findings do not wait. */
+static void store_if_due(const struct search *search, int64_t *due_ns) {
+  const int64_t began_ns = time_monotonic_ns();
+  if (search->settings->jobs != 1 && began_ns < *due_ns)
+    return;
+  json_decref(search_store(search));
+  *due_ns = began_ns + STORING_PART * (time_monotonic_ns() - began_ns);
+}
+
 static int explore(struct search *search) {
+  int64_t due_ns = 0;
   const struct jobs *jobs = &search->series.jobs;
   if (search->settings->earlier || search->settings->shards > 1)
     strategy_order_episodes(&search->strategy);
   while (stops_count() == 0 && !search->is_finished) {
     const bool has_more = has_more_runs(search);
     search_note_hiding(search);
-    json_decref(search_store(search));
+    store_if_due(search, &due_ns);
     const bool is_busy = jobs->first != NULL, shrinks = search_shrink_next(search, has_more);
     if (!shrinks && has_more && jobs_have_room(jobs))
       search_launch_next(search);
@@ -63,7 +75,7 @@ static int explore(struct search *search) {
   }
   while (jobs->first) {
     search_take_result(search);
-    json_decref(search_store(search));
+    store_if_due(search, &due_ns);
   }
   point_latest(search);
   return search_conclude(search, search_store(search));
@@ -111,8 +123,8 @@ int search_for_findings(const struct settings *settings) {
   struct search search;
   struct error error = {0};
   search_begin(&search, settings);
-  search.tested = identity_of(settings);
   int exit_code = load_known(&search, &error);
+  search.tested = identity_of(settings, search.known_directory);
   if (exit_code == 0 && settings->earlier)
     exit_code = search_continue(&search, settings->earlier, &error);
   exit_code = exit_code ?: search_claim_summary(&search, &error) ?: explore(&search);

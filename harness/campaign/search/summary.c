@@ -203,7 +203,8 @@ static json_t *remarks_json(const struct search *search) {
 }
 
 /* Returns what all shards must agree on, and what their merge needs to know of the system. */
-static json_t *plan_json(const struct settings *settings) {
+static json_t *plan_json(const struct search *search) {
+  const struct settings *settings = search->settings;
   const struct system_description *system = settings->cluster.system;
   json_t *test = settings_to_json(settings), *actions = json_array();
   for (size_t i = 0; i < system->action_count; i++)
@@ -216,6 +217,7 @@ static json_t *plan_json(const struct settings *settings) {
                 json_object_get(test, "require"), "fault_every", json_object_get(test, "fault_every"),
                 "nodes", json_object_get(test, "nodes"), "actions", actions, "external", system->external,
                 "reports_primary", system->reports_primary, "mounts", mounts_have_workloads(settings));
+  json_object_set_new(plan, "continues", json_sprintf("%016" PRIx64, search->continued));
   json_decref(test);
   return plan;
 }
@@ -418,7 +420,7 @@ static void add_state(const struct search *search, json_t *doubt, json_t *summar
                                             (json_int_t)search->earlier_runs, "guidance", search->guidance));
   if (search->settings->shards > 0)
     json_object_update_new(summary, json_pack("{s:I, s:o}", "shard", (json_int_t)search->settings->shard,
-                                              "plan", plan_json(search->settings)));
+                                              "plan", plan_json(search)));
 }
 
 json_t *search_summary(const struct search *search) {

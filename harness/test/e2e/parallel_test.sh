@@ -56,6 +56,8 @@ overload() { # ARGUMENTS…
   given 'crowded:dead' 0 '^Caveat in .*repeated alone.*\[overload, weakens' "$@"
   given 'crowded:dead' 2 'strict' "$@" --strict --seeds 1..4
   given 'crowded:failed' 0 'passed alone; continuing with 2 runs' "$@" --strict
+  IDLE=90 given 'seed_2_.*crowded:dead' 2 'may be a rare hang' "$@"
+  given 'seed_2_.*crowded:failed seed_2_.*crowded:open' 2 'signal 6.* did not recur alone' "$@"
   given 'seed_2_:dead' 1 '^repeating seed 2.* alone' "$@"
   given 'seed_2_.*crowded:alarm' 2 'log error: ALARM.* did not recur alone' "$@"
   given 'seed_2_.*crowded:late' 2 'did not recur alone' "$@"
@@ -70,6 +72,7 @@ is "$(jq -c '[.findings[].class]' $summary)" '["lost data"]'
 expect 0 '' test -f "$(jq -r '.findings[0].file' $summary)"
 given 'nodes_5.*crowded:dead' 0 '' --for 1h --seeds 1..30 --jobs 4
 is "$(jq -c .failed_variations $summary)" '[]'
+given 'nodes_5.*crowded:failed nodes_5.*crowded:open' 2 'did not recur alone' --for 1h --seeds 1..30 --jobs 4
 given 'nodes_5.*crowded:dead nodes_5((?!crowded).)*$:failed' 0 'Not tested with another cluster size' --for 1h --seeds 1..30 --jobs 4
 
 # ---- Shrinking and replays give the same results with any number of jobs ----
@@ -112,7 +115,7 @@ first() { given "$1" "$2" '' --for 1h --seeds 1..5; cp $summary earlier.json; }
 next() { given '' "$1" "$2" --for 1h --seeds 11..12 --continue earlier.json "${@:3}"; }
 first '' 0
 next 2 'only guided this one, because the description has no `version`' --require overlap
-describe 'version echo ${VERSION-1}'
+describe 'version echo ${VERSION-1}' '# No known bugs'
 first '' 0
 is "$(episodes)" isolation,outage,rejoin,shutdown,stall
 next 0 'in 2 runs: 2 valid. The coverage includes 5 earlier runs' --require overlap
@@ -128,9 +131,16 @@ first 'kill-all:lost' 1
 next 1 '^  found +by an earlier search'
 VERSION=2 next 0 'It had 1 new finding'
 mkdir known && echo '{"finding": 1, "class": "lost data", "faults": ["kill"]}' >known/loss.json
-next 0 'Known findings that recurred: 1 of 1' --known known
+cp -r known db
+next 0 'includes 5 earlier runs.*Known findings that recurred: 1 of 1'
+cp $summary earlier.json && rm -r db/known
+next 0 'no longer marked as known'
+echo fast >settings
+MODE=$scratch/settings first '' 0
+echo faster >settings
+MODE=$scratch/settings next 0 'other files'
 first 'seed_[234]_:failed' 2
-next 0 'because it was inconclusive'
+next 0 'because it ended with "Inconclusive: more than a fifth'
 jq 'del(.search, .tested, .episodes, .remarks, .doubt, .time)' $summary >earlier.json # As a release wrote it
 next 0 'because it tested an unknown version'
 
@@ -150,6 +160,10 @@ merge 2 'Shard 2 of 3 is missing' shard-[13]
 merge 2 'No shard has a summary' 'absent-*'
 : >empty.json
 merge 2 'empty.json' shard-* empty.json
+for damage in '.verdict = "invalid"' '.failed = 7' 'del(.seeds)'; do
+  jq "$damage" shard-2/search-db.json >damaged.json
+  merge 2 'shard 2 contradicts itself' shard-[13] damaged.json
+done
 merge 64 'not the summary of a shard' shard-* earlier.json
 merge 64 'would replace' shard-* --output shard-1/search-db.json
 merge 3 '' shard-* --output absent/merged.json
@@ -177,8 +191,13 @@ merge 2 'Inconclusive: --require failover was not met' shard-*
 flags=(--continue earlier.json)
 shard 1 '' 0 && shard 2 '' 0 && shard 3 '' 0
 merge 0 'The coverage includes 9 earlier runs' shard-*
+flags=(--continue shard-2/search-db.json)
+shard 2 '' 0
+merge 2 'Shard 2 differs from shard 1' shard-*
+flags=(--continue earlier.json)
+shard 2 '' 0
 rm calls
-BUGS=.:hang "$driver" run --system ./db --for 1h --seeds 1..9 --shard 3/3 --store shard-3 </dev/null >log 2>&1 &
+BUGS=.:hang "$driver" run --system ./db --for 1h --seeds 1..9 --shard 3/3 --store shard-3 "${flags[@]}" </dev/null >log 2>&1 &
 await_text calls '^hang' $! && kill -KILL $!
 wait $! 2>/dev/null
 merge 2 'Shard 3 did not finish' shard-*

@@ -21,6 +21,7 @@ if "--schedule" in flags:
 run = os.path.abspath(f"{flags.get('--store', 'store')}/db/{os.getpid()}")
 held = {"check": "history", "status": "held", "text": "Fine."}
 result = {"verdict": "valid", "sentence": "Fine.", "ok": 9, "run": run, "seed": int(flags["--seed"]), "system": "db",
+          "idle_percent": int(os.environ.get("IDLE", "0")),
           "command": " ".join(words), "faults": {name: {"installed": 1} for name in faults}, "findings": [held],
           "situations": [{"name": "overlap", "reached": "pause-one" in faults}]}
 violations = {
@@ -76,6 +77,8 @@ for name in [name for pattern, name in bugs if re.search(pattern, text)]:
         result |= {"verdict": "invalid", "sentence": title}
     elif name == "failed":
         result |= {"verdict": None, "ok": 0, "findings": [{"check": "harness", "status": "undecided"}]}
+    elif name == "open":
+        result["findings"].append({"check": "crash", "status": "undecided", "class": "crash: signal 6"})
     elif name == "weak":
         result["consistency"] = "eventual"
 if any(name.startswith("crash-point") for name in faults):
