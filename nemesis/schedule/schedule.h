@@ -45,7 +45,7 @@ struct present {
   /* Why the injection failed; its partial effects are then undone. The error code is 0 if it has not
    * failed. */
   struct error failed;
-  bool ends;                                   /* The heal is still in progress. */
+  bool ends; /* The heal is still in progress. */
   /* The fault's effects, measured before the heal: its own, and then those on the servers. */
   struct aim_number evidence[2 * AIM_NUMBERS_MAX];
   size_t evidence_count;

@@ -9,13 +9,15 @@ Test(capacity, settles_at_what_the_scarcest_resource_allows) {
   random_seed(&random, 1);
   for (int round = 0; round < 2000; round++) {
     struct usage usage = {.cores = (double)(1 + random_below(&random, 128)),
-                          .quota = random_chance(&random, 0.5) ? INFINITY : (double)(1 + random_below(&random, 64)),
+                          .quota = random_chance(&random, 0.5) ? INFINITY
+                                                               : (double)(1 + random_below(&random, 64)),
                           .cores_per_run = (double)(1 + random_below(&random, 40)) / 10,
                           .memory = 64e9,
                           .memory_per_run = (double)(1 + random_below(&random, 80)) * 1e8};
     const double foreign = (double)random_below(&random, (uint64_t)usage.cores);
     int64_t fitting = 1, runs = 1;
-    while ((double)(fitting + 1) * usage.cores_per_run <= fmin(0.7 * usage.cores - foreign, 0.7 * usage.quota) &&
+    while ((double)(fitting + 1) * usage.cores_per_run <=
+               fmin(0.7 * usage.cores - foreign, 0.7 * usage.quota) &&
            (double)(fitting + 1) * usage.memory_per_run <= 0.7 * usage.memory)
       fitting++;
     for (int period = 0; period < 8; period++) {
