@@ -24,7 +24,7 @@ starts() { grep -c ^start calls; }
 peak() { awk '$1 == "start" && ++now > most { most = now } $1 == "end" { now-- } END { print most }' calls; }
 titles() { jq -r '[.findings[] | select(.known | not) | .title] | sort | join("; ")' "${1:-$summary}"; }
 episodes() { jq -r '[.episodes | to_entries[] | select(.value.seconds > 0).key] | sort | join(",")' "${1:-$summary}"; }
-series=(--seeds 1..4 --jobs 4) search=(--for 1h --seeds 1..12 --jobs 4)
+series=(--seeds 1..4 --jobs 4) search=(--for 1h --seeds 1..12 --jobs 4) long=(--for 1h --seeds 1..30 --jobs 4)
 
 # ---- Jobs ----
 given '' 0 '4 valid' --seeds 1..4
@@ -70,10 +70,10 @@ is "$(starts)" 4
 overload "${search[@]}"
 is "$(jq -c '[.findings[].class]' $summary)" '["lost data"]'
 expect 0 '' test -f "$(jq -r '.findings[0].file' $summary)"
-given 'nodes_5.*crowded:dead' 0 '' --for 1h --seeds 1..30 --jobs 4
+given 'nodes_5:company nodes_5.*crowded:dead' 0 '' "${long[@]}"
 is "$(jq -c .failed_variations $summary)" '[]'
-given 'nodes_5.*crowded:failed nodes_5.*crowded:open' 2 'did not recur alone' --for 1h --seeds 1..30 --jobs 4
-given 'nodes_5.*crowded:dead nodes_5((?!crowded).)*$:failed' 0 'Not tested with another cluster size' --for 1h --seeds 1..30 --jobs 4
+given 'nodes_5:company nodes_5.*crowded:failed nodes_5.*crowded:open' 2 'did not recur alone' "${long[@]}"
+given 'nodes_5:company nodes_5.*crowded:dead nodes_5((?!crowded).)*$:failed' 0 'Not tested with another cluster size' "${long[@]}"
 
 # ---- Shrinking and replays give the same results with any number of jobs ----
 unset PEERS

@@ -64,7 +64,11 @@ signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 log("start")
 await_peers(int(os.environ.get("PEERS", "0")))
 bugs = [bug.split(":") for bug in os.environ.get("BUGS", "").split()]
-if any(name == "hang" and re.search(pattern, "_".join(words + faults)) for pattern, name in bugs):
+early = [name for pattern, name in bugs if re.search(pattern, "_".join(words + faults))]
+if "company" in early and not any(event == "company" for event, _ in log("wait")):  # Its repeat must not wait.
+    while not has_had_company(log("company")):
+        time.sleep(0.02)
+if "hang" in early:
     log("hang")
     signal.sigwait([signal.SIGTERM])
     result |= {"verdict": "unknown", "interrupted": True, "findings": [{"check": "completion", "status": "undecided"}]}
