@@ -266,6 +266,17 @@ static int check_bug(const struct recipe *recipe, struct error *error) {
   return status;
 }
 
+static int check_isolation(const struct recipe *recipe, struct error *error) {
+  struct settings settings = recipe->settings;
+  struct system_description *found = NULL;
+  if (settings.cluster.system_name && system_find(settings.cluster.system_name, &found, NULL) != 0)
+    return 0; /* `assay run` reports the error. */
+  settings.cluster.system = found ?: system_own();
+  const int status = jobs_check_isolation(&settings, error);
+  system_free(found);
+  return status;
+}
+
 int recipe_prepare(const struct recipe_request *request, struct words *flags, struct error *error) {
   struct recipe recipe = {.request = request,
                           .flags = flags,
@@ -287,10 +298,8 @@ int recipe_prepare(const struct recipe_request *request, struct words *flags, st
     status = check_bug(&recipe, error);
   if (status == 0)
     json_object_foreach(variables, name, value) setenv(name, json_string_value(value), 0);
-  if (status == 0 && request->is_parallel && !request->is_own &&
-      cluster_settings_system(&recipe.settings.cluster, NULL) ==
-          0) /* Otherwise `assay run` reports the error. */
-    status = jobs_check_isolation(&recipe.settings, error);
+  if (status == 0 && request->is_parallel && !request->is_own)
+    status = check_isolation(&recipe, error);
   json_decref(variables);
   words_free(&recipe.sensitive);
   free(recipe.copy);
