@@ -134,7 +134,7 @@ static void reduce(struct jobs *jobs, const struct job *job) {
   if (jobs->has_reduced)
     return;
   jobs->has_reduced = true;
-  jobs->allowance = fmax(1, floor((double)job->company / 2));
+  jobs->allowance = fmax(1, floor((double)job->limit / 2));
   fprintf(jobs->out, "  it passed alone; continuing with %s at once\n",
           quantity_of(jobs_at_once(jobs), "run").text);
 }
@@ -185,7 +185,7 @@ static void advance(struct jobs *jobs, struct live *live) {
     } else if (job->state == JOB_QUEUED && repeating + count_in(jobs, JOB_SUSPECTED) == 0 &&
                running < jobs_at_once(jobs)) {
       jobs->has_reduced = false;
-      job->company = jobs_at_once(jobs);
+      job->limit = jobs_at_once(jobs);
       job->ticks = processor_ticks();
       start(jobs, job, JOB_RUNNING);
     }

@@ -92,10 +92,6 @@ bool overload_explains_all(const json_t *result) {
   return result_is_invalid(result) && !has_violation(result, false);
 }
 
-bool overload_explains_any(const json_t *result) {
-  return has_violation(result, true);
-}
-
 static void leave_undecided(json_t *result, struct entry *entry, const char *run, const char *repeat) {
   char *text = entry->text;
   entry->status = IS_UNDECIDED;
@@ -110,7 +106,7 @@ static void leave_undecided(json_t *result, struct entry *entry, const char *run
 }
 
 void overload_doubt(json_t *crowded, const char *spared) {
-  if (!overload_explains_any(crowded))
+  if (!has_violation(crowded, true))
     return;
   struct judgement judgement = result_judgement(crowded);
   FOR_EACH_ENTRY (entry, &judgement)

@@ -20,9 +20,8 @@ enum overload_effect {
 /* `violation` is an invalid result, or an element of class_split(). */
 enum overload_effect overload_effect_of(const json_t *violation);
 
-/* Returns true if overload can explain all violations of an invalid result, or at least one. */
+/* Returns true if overload can explain all violations of an invalid result. */
 bool overload_explains_all(const json_t *result);
-bool overload_explains_any(const json_t *result);
 
 /* Returns true if a crowded run cannot even show that this known violation recurs. */
 bool overload_imitates(const json_t *violation);

@@ -157,7 +157,6 @@ static bool try_next(struct shrink *shrink, enum try_outcome *outcome) {
 static void run_candidate(void *context, const struct candidate *candidate, struct recurrence *tally) {
   struct shrink *shrink = context;
   struct tries *tries = &shrink->tries;
-  json_t *schedule = schedule_of(shrink, candidate);
   enum try_outcome outcome;
   if (tally == &candidate->measured && tally->tries == 0)
     fprintf(shrink->out, "measuring how often the violation recurs\n");
@@ -173,10 +172,13 @@ static void run_candidate(void *context, const struct candidate *candidate, stru
       tally->tries++;
     if (outcome == TRY_RECURRED && !shrink->replayed.violation)
       shrink->replayed.violation = json_incref(tries->last);
-    if (outcome == TRY_RECURRED && tally == &candidate->searched) /* It survives if this process is killed. */
+    if (outcome == TRY_RECURRED &&
+        tally == &candidate->searched) { /* It survives if this process is killed. */
+      json_t *schedule = schedule_of(shrink, candidate);
       document_write(shrink->result_path, schedule, &tries->error);
+      json_decref(schedule);
+    }
   }
-  json_decref(schedule);
 }
 
 /* The measurement gets the last third of the budget. */

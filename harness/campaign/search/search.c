@@ -58,15 +58,18 @@ static void store_if_due(const struct search *search, int64_t *due_ns) {
 
 static int explore(struct search *search) {
   int64_t due_ns = 0;
+  bool has_launched = false; /* That leaves the summary as it is. */
   const struct jobs *jobs = &search->series.jobs;
   if (search->settings->earlier || search->settings->shards > 1)
     strategy_order_episodes(&search->strategy);
   while (stops_count() == 0 && !search->is_finished) {
     const bool has_more = has_more_runs(search);
     search_note_hiding(search);
-    store_if_due(search, &due_ns);
+    if (!has_launched)
+      store_if_due(search, &due_ns);
     const bool is_busy = jobs->first != NULL, shrinks = search_shrink_next(search, has_more);
-    if (!shrinks && has_more && jobs_have_room(jobs))
+    has_launched = !shrinks && has_more && jobs_have_room(jobs);
+    if (has_launched)
       search_launch_next(search);
     else if (is_busy)
       search_take_result(search);
@@ -124,7 +127,8 @@ int search_for_findings(const struct settings *settings) {
   struct error error = {0};
   search_begin(&search, settings);
   int exit_code = load_known(&search, &error);
-  search.tested = identity_of(settings, search.known_directory);
+  if (exit_code == 0)
+    search.tested = identity_of(settings, search.known_directory);
   if (exit_code == 0 && settings->earlier)
     exit_code = search_continue(&search, settings->earlier, &error);
   exit_code = exit_code ?: search_claim_summary(&search, &error) ?: explore(&search);

@@ -70,10 +70,10 @@ is "$(starts)" 4
 overload "${search[@]}"
 is "$(jq -c '[.findings[].class]' $summary)" '["lost data"]'
 expect 0 '' test -f "$(jq -r '.findings[0].file' $summary)"
-given 'nodes_5:company nodes_5.*crowded:dead' 0 '' "${long[@]}"
+given 'nodes_5:overlap nodes_5.*crowded:dead' 0 '' "${long[@]}"
 is "$(jq -c .failed_variations $summary)" '[]'
-given 'nodes_5:company nodes_5.*crowded:failed nodes_5.*crowded:open' 2 'did not recur alone' "${long[@]}"
-given 'nodes_5:company nodes_5.*crowded:dead nodes_5((?!crowded).)*$:failed' 0 'Not tested with another cluster size' "${long[@]}"
+given 'nodes_5:overlap nodes_5.*crowded:failed nodes_5.*crowded:open' 2 'did not recur alone' "${long[@]}"
+given 'nodes_5:overlap nodes_5.*crowded:dead nodes_5((?!crowded).)*$:failed' 0 'Not tested with another cluster size' "${long[@]}"
 
 # ---- Shrinking and replays give the same results with any number of jobs ----
 unset PEERS

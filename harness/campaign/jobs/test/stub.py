@@ -37,7 +37,7 @@ def log(event):
         return [line.split()[:2] for line in calls]
 
 
-def has_had_company(events):
+def has_overlapped(events):
     start = events.index(["start", str(os.getpid())])
     before = [event for event, _ in events[:start]]
     return before.count("start") > before.count("end") or any(event == "start" for event, _ in events[start + 1:])
@@ -65,15 +65,15 @@ log("start")
 await_peers(int(os.environ.get("PEERS", "0")))
 bugs = [bug.split(":") for bug in os.environ.get("BUGS", "").split()]
 early = [name for pattern, name in bugs if re.search(pattern, "_".join(words + faults))]
-if "company" in early and not any(event == "company" for event, _ in log("wait")):  # Its repeat must not wait.
-    while not has_had_company(log("company")):
+if "overlap" in early and not any(event == "overlap" for event, _ in log("wait")):  # Its repeat must not wait.
+    while not has_overlapped(log("overlap")):
         time.sleep(0.02)
 if "hang" in early:
     log("hang")
     signal.sigwait([signal.SIGTERM])
     result |= {"verdict": "unknown", "interrupted": True, "findings": [{"check": "completion", "status": "undecided"}]}
 time.sleep(0.02)
-text = "_".join(words + faults + ["crowded"] * has_had_company(log("end")))
+text = "_".join(words + faults + ["crowded"] * has_overlapped(log("end")))
 for name in [name for pattern, name in bugs if re.search(pattern, text)]:
     if name in violations:
         check, title = violations[name]
