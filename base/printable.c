@@ -260,6 +260,16 @@ static void append_dollar_quoted(struct bytes *out, const char *word) {
   bytes_append_u8(out, '\'');
 }
 
+void bytes_append_quoted(struct bytes *out, const char *text) {
+  bytes_append_u8(out, '\'');
+  for (const char *at = text; *at; at++)
+    if (*at == '\'')
+      bytes_append(out, "'\\''", 4);
+    else
+      bytes_append_u8(out, (uint8_t)*at);
+  bytes_append_u8(out, '\'');
+}
+
 void bytes_append_shell_word(struct bytes *out, const char *word) {
   static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./,:=@%+-";
   const size_t size = strlen(word);
@@ -267,17 +277,10 @@ void bytes_append_shell_word(struct bytes *out, const char *word) {
     bytes_append(out, word, size);
     return;
   }
-  if (!is_printable(word, size)) {
+  if (is_printable(word, size))
+    bytes_append_quoted(out, word);
+  else
     append_dollar_quoted(out, word);
-    return;
-  }
-  bytes_append_u8(out, '\'');
-  for (const char *at = word; *at; at++)
-    if (*at == '\'')
-      bytes_append(out, "'\\''", 4);
-    else
-      bytes_append_u8(out, (uint8_t)*at);
-  bytes_append_u8(out, '\'');
 }
 
 const char *shell_word(const char *word) {

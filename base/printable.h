@@ -51,6 +51,9 @@ void bytes_append_markup(struct bytes *out, const char *text, size_t size, enum 
 /* Appends one argument of a command that the user can paste into a shell. Quotes it if necessary, using $'…'
  * if it contains unprintable characters. */
 void bytes_append_shell_word(struct bytes *out, const char *word);
+/* Appends text in single quotes, for a script that any POSIX shell runs. */
+void bytes_append_quoted(struct bytes *out, const char *text);
+
 /* Returns the word quoted as by bytes_append_shell_word(). The result has the same lifetime as that of
  * shown(). */
 const char *shell_word(const char *word);

@@ -52,7 +52,7 @@ harness_sources(judge bounds.c class.c errors.c evidence.c recurrence.c statisti
 harness_sources(judge/features features.c mounts.c violations.c)
 harness_sources(judge/places coverage.c suspects.c)
 harness_sources(judge/situations admin.c faults.c load.c recorded.c rows.c situations.c traffic.c)
-harness_sources(judge/verdict crashes.c credentials.c effects.c files.c findings.c history.c judgement.c members.c mounts.c
+harness_sources(judge/verdict crashes.c credentials.c effects.c files.c findings.c history.c images.c judgement.c members.c mounts.c
   reader.c remarks.c requested.c result.c strength.c verdict.c)
 harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)
 harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
@@ -61,6 +61,7 @@ harness_sources(report/serve catalogue.c download.c http_library.c layout.c line
   progress.c query.c rows.c run_page.c serve.c site.c)
 harness_sources(cluster owner.c stacks.c state.c version.c)
 harness_sources(cluster/described claims.c digests.c supervisor.c transfer.c)
+harness_sources(cluster/image enter.c root.c user.c)
 harness_sources(cluster/nemesis agent.c availability.c by_hand.c control.c nemesis.c)
 harness_sources(cluster/reference members.c members_record.c observer.c workers.c zookeeper.c)
 harness_sources(run analysis.c client.c collect.c diagnose.c fault_commands.c guard.c run.c)

@@ -3,7 +3,7 @@ add_library(assay-nemesis STATIC
   admin/job.c admin/member_commands.c admin/standing.c admin/upgrade.c
   places/paths.c places/table.c places/coverage.c inject/crash_point.c cluster/disks.c
   inject/fault_ops.c inject/partition.c inject/process.c inject/link.c inject/clock.c inject/snapshot.c inject/disk.c
-  inject/membership.c inject/member_changes.c inject/roster.c inject/zookeeper.c inject/store.c inject/command.c inject/servers.c
+  inject/membership.c inject/member_changes.c inject/roster.c inject/zookeeper.c inject/store.c inject/command.c inject/servers.c inject/layers.c
   cluster/sandbox.c cluster/sandbox_explain.c cluster/members.c cluster/cluster.c cluster/sidecars.c cluster/store.c cluster/node.c cluster/tree.c cluster/described.c cluster/limit.c
   cluster/firewall.c cluster/port.c cluster/remote.c cluster/worker.c teardown/sandbox_init.c teardown/descendants.c teardown/fuse_guard.c teardown/output_relay.c
   provider/local.c provider/local_disks.c provider/netns.c provider/netns_links.c provider/host.c provider/ssh.c

@@ -180,6 +180,7 @@ void nemesis_stop(struct nemesis *nemesis,
   assert(!nemesis->stopping);
   report_missed(nemesis);
   nemesis_emit_places(nemesis);
+  nemesis_emit_outside_volumes(nemesis);
   nemesis->stopping = true;
   nemesis->progress_ns = time_monotonic_ns();
   nemesis->healed = healed;

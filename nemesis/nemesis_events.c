@@ -132,6 +132,15 @@ void nemesis_emit_places(struct nemesis *nemesis) {
         time_monotonic_ns());
 }
 
+void nemesis_emit_outside_volumes(struct nemesis *nemesis) {
+  struct layers *layers = &nemesis->servers.layers;
+  for (size_t i = 0; i < cluster_size(nemesis->cluster); i++)
+    layers_inspect(layers, nemesis->cluster, i);
+  if (layers->files)
+    emit(nemesis, json_pack("{s:s, s:O}", "event", "outside-volumes", "files", layers->files),
+         time_monotonic_ns());
+}
+
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis) {
   const int64_t now_ns = time_monotonic_ns();
   if (now_ns - nemesis->waiting_reported_ns < NS_PER_S)

@@ -134,6 +134,7 @@ void nemesis_emit_unavailable(struct nemesis *nemesis, const struct nemesis_opti
 
 /* Emits {"event": "places"} if the cluster tracks them. */
 void nemesis_emit_places(struct nemesis *nemesis);
+void nemesis_emit_outside_volumes(struct nemesis *nemesis);
 
 /* Emits {"event": "awaiting-clocks"}, at most once a second. */
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis);

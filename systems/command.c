@@ -27,9 +27,7 @@ static void add_environment(struct words *words, const struct words *variables, 
   }
 }
 
-/* Returns the name of a role's variable, such as PEERS_NAME_NODE for the role name-node. The caller frees
- * it. */
-static char *role_variable(const char *stem, const struct system_role *role) {
+char *system_role_variable(const char *stem, const struct system_role *role) {
   struct bytes name = {0};
   bytes_append_format(&name, "%s_", stem);
   for (const char *at = role->name; *at; at++)
@@ -51,7 +49,7 @@ static void add_role_addresses(struct words *words, const char *stem, const stru
                                const char *const *addresses, size_t nodes) {
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
     const struct node_range range = system_role_nodes(system, nodes, i);
-    char *name = role_variable(stem, &system->roles[i]);
+    char *name = system_role_variable(stem, &system->roles[i]);
     add_list(words, name, addresses + range.first, range.count);
     free(name);
   }
@@ -170,7 +168,7 @@ static void add_roles(struct words *variables, const struct system_start *start)
   }
   words_free(&addresses);
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
-    char *name = role_variable("PEERS", &system->roles[i]);
+    char *name = system_role_variable("PEERS", &system->roles[i]);
     add_peers(variables, name, start, &system->roles[i],
               bits_of(system_role_nodes(system, start->initial_members, i)));
     free(name);
@@ -191,6 +189,23 @@ static void add_script(struct words *words, const struct system_description *sys
                                "\"; unset " SYSTEM_PRELOAD);
   words_add(words, "%.*s\n%s", (int)script.size, (const char *)script.data, command);
   bytes_free(&script);
+}
+
+/* Adds the words that run `command` in the image of the node's role. */
+static void add_entering(struct words *words, const struct system_start *start, size_t role,
+                         const char *command) {
+  char *programs = program_directory();
+  /* env would take a path with = for a variable. */
+  words_add_all(words, (const char *const[]){"/bin/sh", "-c", "exec \"$@\"", "sh", NULL});
+  words_add(words, "%s/assay", programs ?: ".");
+  words_add_all(words, (const char *const[]){"system", "enter", NULL});
+  words_add(words, "--role=%zu", role);
+  if (start->first_start && !start->joins)
+    words_add(words, "--first");
+  for (const char *const *old = start->variables[1]; start->old_build && *old; old++)
+    words_add(words, "--old=%.*s", (int)strcspn(*old, "="), *old);
+  words_add_all(words, (const char *const[]){"--", start->system->directory, command, NULL});
+  free(programs);
 }
 
 struct words system_node_command(const struct system_start *start) {
@@ -227,11 +242,15 @@ struct words system_node_command(const struct system_start *start) {
   add_environment(&words, &variables, !system->prefixed_only);
   for (size_t i = 0; i < ARRAY_SIZE(start->variables); i++)
     words_add_all(&words, start->variables[i]);
-  if (system->unprivileged)
-    words_add_all(&words, (const char *const[]){"/bin/sh", "-c", drop_root, name, NULL});
-  words_add_all(&words, (const char *const[]){"/bin/sh", "-c", NULL});
-  add_script(&words, system, &variables, command);
-  words_add(&words, "%s", name); /* $0, which the shell puts before its error messages */
+  if (role->container.image && !start->command) {
+    add_entering(&words, start, role_index, command);
+  } else {
+    if (system->unprivileged)
+      words_add_all(&words, (const char *const[]){"/bin/sh", "-c", drop_root, name, NULL});
+    words_add_all(&words, (const char *const[]){"/bin/sh", "-c", NULL});
+    add_script(&words, system, &variables, command);
+    words_add(&words, "%s", name); /* $0, which the shell puts before its error messages */
+  }
   words_free(&variables);
   return words;
 }
@@ -300,7 +319,7 @@ struct words system_client_command(const struct system_description *system, cons
   if (!system->file_system && !system->has_mounts)
     words_add(&variables, "ASSAY_WORKLOAD=%s", system->model);
   for (size_t i = 0; i < system->role_count && system->roles[i].name; i++) {
-    char *name = role_variable("NODES", &system->roles[i]);
+    char *name = system_role_variable("NODES", &system->roles[i]);
     add_inherited(&variables, name);
     free(name);
   }

@@ -13,9 +13,10 @@
 #include "base/operations/consistency.h"
 #include "base/operations/models.h"
 #include "systems/actions.h"
+#include "systems/images/keys.h"
 #include "systems/storage_clients.h"
 
-#define KEYS_MAX 48
+#define KEYS_MAX 56
 #define ROLE_NAME_MAX 24
 #define ROLE_KEYS 6
 #define BUILTIN_CLIENTS 64
@@ -26,9 +27,10 @@ struct reading {
   struct description_key keys[KEYS_MAX];
   int last_line;      /* where a missing key is reported */
   int line[KEYS_MAX]; /* line of each key; 0 if not seen yet */
-  char *disk, *questions, *processes, *variables, *tmp, *user, *environment, *needs, *external, *role,
-      *client_roles, *shared_directory, *access, *clock;
+  char *disk, *questions, *processes, *variables, *tmp, *environment, *needs, *external, *role, *client_roles,
+      *shared_directory, *access, *clock;
   struct system_description *system;
+  struct system_role defaults, *group; /* `group` is the role or task whose keys are being read */
   int role_line[SYSTEM_NODES_MAX];     /* the line of each `role` */
   int peer_line[SYSTEM_NODES_MAX + 1]; /* the line of `peer` before the first role, and in each role */
 };
@@ -94,9 +96,14 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"shared-directory", FLAG_STRING, &reading->shared_directory, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"no", "yes"}},
-      {{"user", FLAG_STRING, &reading->user, NULL, NULL, 0, 0},
-       .syntax = VALUE_WORD,
-       .choices = {"root", "unprivileged"}},
+      /* `user` has other values only in an image. */
+      {{"user"}, .syntax = VALUE_WORD, .choices = {"root", "unprivileged"}},
+      {{"image"}, .syntax = VALUE_LIST, .is_recent = true},
+      {{"volume"}, .syntax = VALUE_LIST, .is_recent = true},
+      {{"hostnames"}, .syntax = VALUE_LIST, .is_recent = true},
+      {{"port"}, .syntax = VALUE_LIST, .is_recent = true},
+      {{"after"}, .syntax = VALUE_LIST, .is_recent = true},
+      {{"task"}, .syntax = VALUE_WORD, .is_recent = true},
       {{"environment", FLAG_STRING, &reading->environment, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"all", "prefixed"}},
@@ -131,12 +138,6 @@ static int line_of(const struct reading *reading, const char *key) {
 
 #define REFUSE(reading, ...) SOURCE_REFUSE(&(reading)->source, __VA_ARGS__)
 
-/* Splits at blanks; `text` may be NULL. */
-static void split_words(const char *text, struct words *words) {
-  for (size_t size; text && (size = strcspn(text, " \t")) > 0; text += size + strspn(text + size, " \t"))
-    words_add(words, "%.*s", (int)size, text);
-}
-
 static void set_default(char **text, const char *fallback) {
   if (!*text && fallback)
     *text = xstrdup(fallback);
@@ -151,19 +152,49 @@ static struct system_role *find_role(struct system_description *system, const ch
   return NULL;
 }
 
-/* Handles the line `role NAME`: the role keys that follow belong to that role. */
-static int begin_role(struct reading *reading, const char *name, int line) {
-  static const char *const not_inherited[] = {"bootstrap", "join", "nodes"};
-  struct system_description *system = reading->system;
+static int check_group_name(const struct reading *reading, const char *key, const char *name, int line) {
   if (!islower((unsigned char)name[0]) ||
       name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0' || strlen(name) > ROLE_NAME_MAX)
-    return REFUSE(
-        reading, line,
-        "role takes one name of up to %d lower-case letters, digits and hyphens, such as name-node, "
-        "not '%.60s'",
-        ROLE_NAME_MAX, name);
-  if (find_role(system, name))
-    return REFUSE(reading, line, "the role %s is already defined", name);
+    return REFUSE(reading, line,
+                  "%s takes one name of up to %d lower-case letters, digits and hyphens, such as name-node, "
+                  "not '%.60s'",
+                  key, ROLE_NAME_MAX, name);
+  return system_find_group(reading->system, name)
+             ? REFUSE(reading, line, "the %s %s is already defined", key, name)
+             : 0;
+}
+
+/* Makes the role keys that follow belong to `role`. */
+static void begin_group(struct reading *reading, struct system_role *role, const char *name) {
+  *role = (struct system_role){.name = xstrdup(name)};
+  reading->group = role;
+  void *const targets[ROLE_KEYS] = {&role->start, &role->bootstrap, &role->join,
+                                    &role->peer,  &role->between,   &role->nodes};
+  for (size_t i = 0; i < ROLE_KEYS; i++) {
+    assert(reading->keys[i].per_role);
+    reading->keys[i].flag.target = targets[i];
+    reading->line[i] = 0;
+  }
+}
+
+static int begin_task(struct reading *reading, const char *name, int line) {
+  struct system_description *system = reading->system;
+  if (check_group_name(reading, "task", name, line) != 0)
+    return ERR_BAD_INPUT;
+  if (system->role_count == 0)
+    return REFUSE(reading, line, "a task must follow a role: write 'role NAME' above the keys of the nodes");
+  if (system->task_count == SYSTEM_TASKS_MAX)
+    return REFUSE(reading, line, "too many tasks: a description has at most %d", SYSTEM_TASKS_MAX);
+  begin_group(reading, &system->tasks[system->task_count++], name);
+  reading->group->container.image_line = line;
+  return 0;
+}
+
+static int begin_role(struct reading *reading, const char *name, int line) {
+  static const char *const not_inherited[] = {"bootstrap", "join", "nodes", "hostnames", "after"};
+  struct system_description *system = reading->system;
+  if (check_group_name(reading, "role", name, line) != 0)
+    return ERR_BAD_INPUT;
   if (system->role_count == SYSTEM_NODES_MAX)
     return REFUSE(reading, line, "too many roles: a cluster has at most %d nodes", SYSTEM_NODES_MAX);
   for (size_t i = 0; system->role_count == 0 && i < ARRAY_SIZE(not_inherited); i++)
@@ -172,15 +203,7 @@ static int begin_role(struct reading *reading, const char *name, int line) {
                     "%s belongs to a role in a description with roles: move it below a line 'role NAME'",
                     not_inherited[i]);
   reading->role_line[system->role_count] = line;
-  struct system_role *role = &system->roles[system->role_count++];
-  *role = (struct system_role){.name = xstrdup(name), .nodes = 1};
-  void *const targets[ROLE_KEYS] = {&role->start, &role->bootstrap, &role->join,
-                                    &role->peer,  &role->between,   &role->nodes};
-  for (size_t i = 0; i < ROLE_KEYS; i++) {
-    assert(reading->keys[i].per_role);
-    reading->keys[i].flag.target = targets[i];
-    reading->line[i] = 0;
-  }
+  begin_group(reading, &system->roles[system->role_count++], name);
   return 0;
 }
 
@@ -189,7 +212,7 @@ static int begin_role(struct reading *reading, const char *name, int line) {
 static int order_roles(const struct reading *reading, struct system_description *system) {
   struct words names = {0};
   int status = 0;
-  split_words(reading->client_roles, &names);
+  description_split(reading->client_roles, &names);
   system->roles[0].serves = names.count == 0;
   for (size_t i = 0; i < names.count && status == 0; i++) {
     struct system_role *role = find_role(system, names.items[i]);
@@ -241,26 +264,31 @@ static int check_peer(const struct reading *reading, size_t index) {
 
 /* Gives each role the keys that it inherits. A description without roles gets one that has no name. */
 static int complete_roles(const struct reading *reading, struct system_description *system) {
-  if (system->role_count == 0)
-    system->roles[system->role_count++].nodes = system->nodes;
+  if (system->role_count == 0) {
+    const bool has_count = system->external || line_of(reading, "nodes") != 0 ||
+                           reading->defaults.container.hostnames.count == 0;
+    system->roles[system->role_count++].nodes = has_count ? system->nodes : 0;
+  }
+  if (container_inherit(&reading->source, system, &reading->defaults.container) != 0)
+    return ERR_BAD_INPUT;
   system->nodes = 0;
   for (size_t i = 0; i < system->role_count; i++) {
     struct system_role *role = &system->roles[i];
-    set_default(&role->start, system->start);
+    set_default(&role->start, system->start ?: role->container.image ? ENTRY_POINT_COMMAND : NULL);
     set_default(&role->bootstrap, system->bootstrap);
     set_default(&role->join, system->join);
     set_default(&role->peer, system->peer);
     set_default(&role->between, system->between);
     system->nodes += role->nodes;
     if (role->name && !role->start)
-      return REFUSE(reading, reading->role_line[i], "the role %s has no start command", role->name);
+      return REFUSE(reading, reading->role_line[i], "the role %s has no start command or image", role->name);
     if (check_peer(reading, i) != 0)
       return ERR_BAD_INPUT;
     if (system->nodes > SYSTEM_NODES_MAX)
       return REFUSE(reading, reading->role_line[i], "the role %s makes %d nodes; a cluster has at most %d",
                     role->name, (int)system->nodes, SYSTEM_NODES_MAX);
   }
-  return order_roles(reading, system);
+  return order_roles(reading, system) ?: container_check(&reading->source, system);
 }
 
 /* ---- Keys ---- */
@@ -289,17 +317,27 @@ static int take(void *context, const struct description_key *key, const char *va
     return refuse_key(reading, value, line);
   const char *name = key->flag.name;
   int *seen = &reading->line[key - reading->keys];
-  if (*seen != 0)
+  if (*seen != 0 && !container_has_key(name))
     return REFUSE(reading, line, "duplicate key %s, first given in line %d", name, *seen);
   if (*value == '\0')
     return REFUSE(reading, line, "%s has no value", name);
   if (strcmp(name, "role") == 0)
     return begin_role(reading, value, line);
+  if (strcmp(name, "task") == 0)
+    return begin_task(reading, value, line);
+  const struct system_description *system = reading->system;
+  if (system->task_count > 0 && reading->group == &system->tasks[system->task_count - 1] &&
+      description_matches(name, "^(bootstrap|join|peer|between|nodes|hostnames|port)$"))
+    return REFUSE(reading, line, "a task has no %s: move this line to a role", name);
+  if (strcmp(name, "start") == 0 && container_uses_engine(&reading->source, value))
+    reading->system->engine_line = line;
   if (strcmp(name, "action") == 0 || strcmp(name, "undo") == 0)
     return actions_take(&reading->source, line, reading->system, name, value);
   if (strcmp(name, "peer") == 0)
     reading->peer_line[reading->system->role_count] = line;
   *seen = line;
+  if (container_has_key(name))
+    return container_take(&reading->source, line, &reading->group->container, name, value);
   if (key->choices[0] && strcmp(value, key->choices[0]) != 0 && strcmp(value, key->choices[1]) != 0)
     return REFUSE(reading, line, "%s must be %s or %s, not '%.60s'", name, key->choices[0], key->choices[1],
                   value);
@@ -498,13 +536,15 @@ static int check_external(const struct reading *reading, struct system_descripti
   if (system->start || system->bootstrap || system->join || system->role_count > 0)
     return REFUSE(reading, line,
                   "Assay does not start an external system: remove start, bootstrap, join and role");
+  if (line_of(reading, "image") || line_of(reading, "hostnames") || line_of(reading, "port"))
+    return REFUSE(reading, line, "Assay does not start an external system: remove image, hostnames and port");
   set_default(&system->faults, "none");
   if (strcmp(reading->external, "yes") == 0) {
     if (line_of(reading, "nodes") == 0)
       system->nodes = 1;
     return 0;
   }
-  split_words(reading->external, &system->addresses);
+  description_split(reading->external, &system->addresses);
   for (size_t i = 0; i < system->addresses.count; i++)
     if (!is_address(system->addresses.items[i]))
       return REFUSE(reading, line, "external takes yes, or HOST:PORT of each node, not '%.60s'",
@@ -525,7 +565,6 @@ static bool is_word(const char *value, const char *word) {
 static void apply_choices(const struct reading *reading, struct system_description *system) {
   system->posix_names = is_word(reading->disk, "posix");
   system->one_process = is_word(reading->processes, "one");
-  system->unprivileged = is_word(reading->user, "unprivileged");
   system->prefixed_only = is_word(reading->environment, "prefixed");
   system->shares_directory = is_word(reading->shared_directory, "yes");
   system->has_open_access = is_word(reading->access, "open");
@@ -565,7 +604,7 @@ static int check_corrupt(const struct reading *reading, const char *globs) {
 static int check(const struct reading *reading, struct system_description *system) {
   if (reading->external && check_external(reading, system) != 0)
     return ERR_BAD_INPUT;
-  if (!system->start && !system->external && system->role_count == 0)
+  if (!system->start && !reading->defaults.container.image && !system->external && system->role_count == 0)
     return REFUSE(reading, reading->last_line,
                   "start is missing: the command that runs a node. For a cluster that already runs, "
                   "write 'external yes'");
@@ -592,12 +631,15 @@ static int check(const struct reading *reading, struct system_description *syste
     status = check_consistency(reading, system);
   if (status == 0 && system->log_errors)
     status = check_log_errors(reading, system->log_errors);
+  if (status == 0 && system->clock == SYSTEM_CLOCK_SHIM && line_of(reading, "image") != 0)
+    status = REFUSE(reading, line_of(reading, "clock"),
+                    "the shim cannot be loaded into an image: remove this line");
   if (status == 0)
     status = complete_roles(reading, system)
                  ?: actions_check_members(&reading->source,
                                           line_of(reading, "add-member") ?: line_of(reading, "remove-member"),
                                           system);
-  split_words(reading->needs, &system->needs);
+  description_split(reading->needs, &system->needs);
   system->has_mounts = model_traits(text_of(system->model))->kind == OBJECT_DIRECTORY;
   system->file_system = system->ours || strcmp(system->model, "fs") == 0;
   return status;
@@ -608,6 +650,7 @@ static int read_text(const char *path, const char *text, struct system_descripti
   struct reading reading = {
       .source = {.path = path, .directory = system->directory, .text = text, .error = error},
       .system = system};
+  reading.group = &reading.defaults;
   name_keys(&reading, system);
   int status = description_read_lines(&reading.source, take, &reading, &reading.last_line);
   set_default(&system->model, "register");
@@ -615,12 +658,12 @@ static int read_text(const char *path, const char *text, struct system_descripti
   set_default(&system->between, " ");
   if (status == 0)
     status = check(&reading, system);
-  char *const texts[] = {reading.disk,     reading.questions,    reading.processes,        reading.variables,
-                         reading.tmp,      reading.user,         reading.environment,      reading.needs,
-                         reading.external, reading.client_roles, reading.shared_directory, reading.access,
-                         reading.clock};
+  char *const texts[] = {reading.disk,         reading.questions,        reading.processes, reading.variables,
+                         reading.tmp,          reading.environment,      reading.needs,     reading.external,
+                         reading.client_roles, reading.shared_directory, reading.access,    reading.clock};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
+  container_free(&reading.defaults.container);
   return status;
 }
 
@@ -640,6 +683,13 @@ static int read_file(const char *path, struct system_description *system, struct
   return status;
 }
 
+static void free_group(struct system_role *role) {
+  char *const own[] = {role->name, role->start, role->bootstrap, role->join, role->peer, role->between};
+  for (size_t i = 0; i < ARRAY_SIZE(own); i++)
+    free(own[i]);
+  container_free(&role->container);
+}
+
 void system_free(struct system_description *system) {
   if (!system || system == system_own())
     return;
@@ -650,11 +700,10 @@ void system_free(struct system_description *system) {
                          system->version,    system->add_member, system->remove_member};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
-  for (struct system_role *role = system->roles; role < system->roles + system->role_count; role++) {
-    char *const own[] = {role->name, role->start, role->bootstrap, role->join, role->peer, role->between};
-    for (size_t i = 0; i < ARRAY_SIZE(own); i++)
-      free(own[i]);
-  }
+  for (size_t i = 0; i < system->role_count; i++)
+    free_group(&system->roles[i]);
+  for (size_t i = 0; i < system->task_count; i++)
+    free_group(&system->tasks[i]);
   actions_free(system);
   words_free(&system->variables);
   words_free(&system->models);

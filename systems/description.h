@@ -10,6 +10,7 @@
 #include "base/containers/words.h"
 
 #define SYSTEM_NODES_MAX 9
+#define SYSTEM_TASKS_MAX 8
 #define SYSTEM_ACTIONS_MAX 12
 #define ACTION_NAME_MAX 24
 
@@ -19,7 +20,28 @@ struct system_action {
   const char *command, *undo; /* `undo` may be NULL */
 };
 
-/* A group of nodes that run the same commands. */
+/* A path in an image whose content comes from elsewhere. */
+struct system_volume {
+  enum { VOLUME_UNNAMED, VOLUME_NAMED, VOLUME_MEMORY, VOLUME_FILES } kind;
+  char *source; /* the name of a named volume, or the absolute path of the files; otherwise NULL */
+  char *target;
+  char *host; /* the only node that has it, by one of its names, or NULL */
+  int line;
+};
+
+/* The keys of a role that give it what a container has. */
+struct system_container {
+  char *image; /* may contain shell variables; NULL if the role runs programs of the host */
+  char *user;  /* NULL for that of the image */
+  struct system_volume *volumes;
+  size_t volume_count;
+  struct words after;     /* the roles and tasks that its first start waits for */
+  struct words hostnames; /* empty, or for each node its names, with commas between them */
+  struct words ports;     /* empty, one for all nodes, or one for each */
+  int image_line, user_line, after_line, hostnames_line, port_line;
+};
+
+/* A group of nodes that run the same commands. A task has no nodes, and runs once in its image. */
 struct system_role {
   char *name; /* NULL for the only role of a description that names none */
   int64_t nodes;
@@ -29,6 +51,7 @@ struct system_role {
   char *peer;      /* template of one node's entry in the variable PEERS */
   char *between;   /* separator between the entries in PEERS */
   bool serves;     /* clients connect to its nodes */
+  struct system_container container;
 };
 
 enum system_tmp { SYSTEM_TMP_DEFAULT, SYSTEM_TMP_PRIVATE, SYSTEM_TMP_SHARED };
@@ -63,6 +86,8 @@ struct system_description {
   /* At least one role. Nodes are numbered in this order, and the roles that serve clients come first. */
   struct system_role roles[SYSTEM_NODES_MAX];
   size_t role_count;
+  struct system_role tasks[SYSTEM_TASKS_MAX];
+  size_t task_count;
   char *setup;   /* command to run once after all nodes have started, or NULL */
   char *version; /* command that prints the system's version, or NULL */
   struct system_action actions[SYSTEM_ACTIONS_MAX];
@@ -115,6 +140,7 @@ struct system_description {
   /* If true, a new file name is durable only after its directory is synced. If false, any sync makes it
    * durable. */
   bool posix_names;
+  int engine_line; /* the line of a start command that seems to run `docker run` or the like, or 0 */
 };
 
 /* Returns true if `name` is a system in the working directory that takes precedence over a shipped one. */
@@ -163,6 +189,37 @@ char *system_fetch_script(const struct system_description *system);
  * item in the message. */
 int system_check_needs(const struct system_description *system, struct error *error);
 
+/* ---- Images (images/) ---- */
+
+/* Returns the roles and then the tasks in turn, or NULL after the last. */
+const struct system_role *system_group(const struct system_description *system, size_t index);
+const struct system_role *system_find_group(const struct system_description *system, const char *name);
+bool system_has_images(const struct system_description *system);
+/* Returns true if `setup` runs the task, because no role or task waits for it. */
+bool system_setup_runs(const struct system_description *system, const struct system_role *task);
+/* Returns the line of a key that works only with the provider netns, or 0. */
+int system_container_line(const struct system_description *system);
+/* Returns true if the description has a host name or a port for each node, which fixes their number. */
+bool system_lists_nodes(const struct system_description *system);
+/* Returns the names of a node from the key `hostnames`, which may be none. */
+struct words system_hostnames(const struct system_description *system, size_t nodes, size_t node);
+/* Returns a node's port for clients from the key `port`, or 0. */
+int system_port(const struct system_description *system, size_t nodes, size_t node);
+
+/* Finds each image in the cache, also with the variables `old`, and stores its digest in the environment of
+ * this process. A later fetch thus cannot change a cluster that runs. Returns ERR_NOT_FOUND, with the command
+ * that fetches it, for an image that is missing or whose file has changed. */
+int system_pin_images(const struct system_description *system, const char *const *old, struct error *error);
+/* Returns a pinned digest, or NULL. */
+const char *system_image_digest(const struct system_description *system, const struct system_role *group,
+                                bool old);
+/* Returns the folder that has the `rootfs` and `config.json` of an image. The caller frees it. */
+char *system_image_directory(const char *digest);
+/* Returns the command line that fetches the group's image, for the system's folder. It is empty if
+ * `if_needed` is set and the cached image is certainly the current one. */
+struct words system_image_fetch_command(const struct system_description *system,
+                                        const struct system_role *group, bool if_needed);
+
 /* ---- Roles ----
  *
  * `nodes` is the size of the cluster. The first role has all nodes that the other roles do not take. */
@@ -197,6 +254,7 @@ struct system_start {
   size_t self;            /* index of the node to start */
   bool joins;             /* the node joins a running cluster, using `join` */
   bool first_start;       /* the node has never run: `bootstrap` applies */
+  bool old_build;         /* the last list of `variables` selects the old build */
   /* If `command` is set, it runs instead of the node. It and `join` also get PRIMARY, MEMBERS and NODES. */
   const char *command;
   size_t primary;
@@ -219,6 +277,10 @@ struct words system_node_command(const struct system_start *start);
  * other users can read command lines. system_export_secret() generates a new one. */
 #define SYSTEM_SECRET "ASSAY_SECRET"
 void system_export_secret(void);
+
+/* Returns the name of a role's variable, such as PEERS_NAME_NODE for the role name-node. The caller frees
+ * it. */
+char *system_role_variable(const char *stem, const struct system_role *role);
 
 /* Returns the names of the variables in a role's `peer` that are not properties of a node. */
 struct words system_unknown_peer_variables(const struct system_role *role);

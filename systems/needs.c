@@ -1,4 +1,6 @@
 /* needs.c: checks that the programs, files and Python modules of the key `needs` are installed. */
+#include "systems/needs.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -7,13 +9,10 @@
 
 #include "base/process/reap.h"
 #include "base/process/spawn.h"
-#include "systems/description.h"
 
 #define IMPORT_TIMEOUT_NS (20 * NS_PER_S)
 
-/* Returns the first word that `word` expands to, as in a shell but without command substitution. The caller
- * frees it. */
-static char *first_word(const char *word) {
+char *needs_first_word(const char *word) {
   wordexp_t expanded;
   if (wordexp(word, &expanded, WRDE_NOCMD) != 0)
     return xstrdup(word);
@@ -31,17 +30,17 @@ static bool has_slash_outside_braces(const char *word) {
   return false;
 }
 
-/* Like first_word(), but does not split a variable that holds the path of an existing file, or the directory
- * of a path. */
+/* Like needs_first_word(), but does not split a variable that holds the path of an existing file, or the
+ * directory of a path. */
 static char *expand(const char *word) {
   struct bytes quoted = {0};
   bytes_append_format(&quoted, "\"%s\"", word);
-  char *whole = first_word((const char *)quoted.data);
+  char *whole = needs_first_word((const char *)quoted.data);
   bytes_free(&quoted);
   if (file_exists(whole) || (strchr(whole, ' ') && has_slash_outside_braces(word)))
     return whole;
   free(whole);
-  return first_word(word);
+  return needs_first_word(word);
 }
 
 static char *search_path(const char *name) {
@@ -119,9 +118,8 @@ static const char *argument_for(const struct system_description *system) {
   return is_shipped ? system->name : system->directory;
 }
 
-/* Appends the command that fetches `word`, with the system's variables that the word depends on. */
-static void append_fetch_command(struct bytes *out, const struct system_description *system,
-                                 const char *word) {
+void needs_append_fetch_command(struct bytes *out, const struct system_description *system,
+                                const char *word) {
   for (size_t i = 0; i < system->variables.count; i++) {
     const char *name = system->variables.items[i], *value = getenv(name);
     if (value && strstr(word, name))
@@ -135,7 +133,7 @@ static int report_missing(const struct system_description *system, const char *w
   struct bytes remedy = {0};
   if (script) {
     bytes_append_format(&remedy, "; run: ");
-    append_fetch_command(&remedy, system, word);
+    needs_append_fetch_command(&remedy, system, word);
   } else {
     bytes_append_format(&remedy, " (see %s/system:%d)", system->directory, system->needs_line);
   }

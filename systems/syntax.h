@@ -7,6 +7,7 @@
 #define ASSAY_SYSTEMS_SYNTAX_H
 
 #include "base/base.h"
+#include "base/containers/words.h"
 
 #define BLANKS " \t"
 
@@ -73,6 +74,13 @@ bool description_value_is_open(const struct description_value *value);
 
 /* Checks the quotes of a complete value, and removes those that are not part of it. */
 int description_value_finish(struct description_value *value);
+
+/* Splits at blanks; `text` may be NULL. */
+void description_split(const char *text, struct words *words);
+
+/* Returns true if `text`, or a script in the folder that it names, matches the pattern. */
+bool description_scripts_match(const struct description_source *source, const char *text,
+                               const char *pattern);
 
 /* Returns true if `text` contains a match of a valid extended regular expression. */
 bool description_matches(const char *text, const char *pattern);

@@ -24,6 +24,11 @@ bool description_matches(const char *text, const char *pattern) {
   return matches;
 }
 
+void description_split(const char *text, struct words *words) {
+  for (size_t size; text && (size = strcspn(text, BLANKS)) > 0; text += size + strspn(text + size, BLANKS))
+    words_add(words, "%.*s", (int)size, text);
+}
+
 static char *string_of(const struct description_value *value) {
   assert(value->text.data && value->text.data[value->text.size] == '\0');
   return (char *)value->text.data;
@@ -286,11 +291,11 @@ static bool is_quoted(const char *text) {
   return description_matches(text, "^((\"([^\"\\]|\\\\.)*\"|'[^']*'|`[^`]*`)[ \t]*)+$|^\"\".*\"\"$");
 }
 
-/* Returns true if the description, or a script in its folder that it names, matches the pattern. */
-static bool scripts_match(const struct description_source *source, const char *pattern) {
+bool description_scripts_match(const struct description_source *source, const char *text,
+                               const char *pattern) {
   static const char separators[] = BLANKS "\r\n;\"'";
-  bool found = description_matches(source->text, pattern);
-  for (const char *word = source->text; *word && !found; word += strspn(word, separators)) {
+  bool found = description_matches(text, pattern);
+  for (const char *word = text; *word && !found; word += strspn(word, separators)) {
     const size_t size = strcspn(word, separators);
     struct stat file;
     struct bytes script = {0};
@@ -317,7 +322,7 @@ static int finish_literal(struct description_value *value, const char *usage) {
     cut(value, value->text.size - 2);
     return 0;
   }
-  if (scripts_match(value->source, usage))
+  if (description_scripts_match(value->source, value->source->text, usage))
     return 0;
   const char other = *text == '"' ? '\'' : '"';
   return REFUSE(

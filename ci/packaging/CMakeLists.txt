@@ -17,7 +17,7 @@ assay_install(harness TARGETS ${ASSAY_CLOCK_PARTS} DESTINATION lib/assay)
 assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/examples ${CMAKE_SOURCE_DIR}/checker/examples DESTINATION share/assay
   WITHOUT __pycache__ test.sh)
 assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/systems DESTINATION share/assay
-  WITHOUT *.c *.h CMakeLists.txt test clients __pycache__)
+  WITHOUT *.c *.h CMakeLists.txt test clients images __pycache__)
 
 # The documentation keeps the layout of the source tree, so its links and the paths in messages remain valid.
 assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION share/doc/assay)

@@ -17,6 +17,7 @@
 #include "harness/cluster/reference/zookeeper.h"
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
+#include "harness/common/program.h"
 
 #define EVERY_FAULT "all,zookeeper,store"
 #define SANDBOX_DIRECTORY "/run/assay-doctor"
@@ -197,6 +198,13 @@ static json_t *requirements_json(const struct cluster_settings *settings, const 
   json_array_append_new(items,
                         item_json("fuse-abort", sandbox_can_abort_fuse(&error) == 0 ? NULL : error.message));
   json_array_append_new(items, item_json("clock-tracer", machine_reason(probed, "clock-tracer")));
+  char *skopeo = program_find("skopeo"), *umoci = program_find("umoci");
+  json_array_append_new(
+      items,
+      item_json("image-tools",
+                skopeo && umoci ? NULL : "to fetch container images, install the packages skopeo and umoci"));
+  free(skopeo);
+  free(umoci);
   return items;
 }
 

@@ -2,6 +2,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -46,7 +47,7 @@ static int ask(const struct system_description *system, int output, int errors, 
   return wait_status == 0 ? 0 : error_set(error, ERR_IO, "%s", how);
 }
 
-char *system_version(const struct cluster_settings *settings, const char *program) {
+static char *printed_version(const struct cluster_settings *settings, const char *program) {
   const struct system_description *system = settings->system;
   if (!system->version || settings->provider == PROVIDER_SSH)
     return NULL;
@@ -67,4 +68,24 @@ char *system_version(const struct cluster_settings *settings, const char *progra
         program, shown(system->directory), system->version_line,
         status == 0 ? "it printed nothing" : error.message, complaint[0] ? ": " : "", shown(complaint));
   return NULL;
+}
+
+static void append_digests(struct bytes *version, const struct system_description *system, bool old) {
+  const struct system_role *group;
+  for (size_t i = 0; (group = system_group(system, i)); i++) {
+    const char *digest = system_image_digest(system, group, old);
+    if (digest && (version->size == 0 || !strstr((const char *)version->data, digest)))
+      bytes_append_format(version, "%s%s%s", version->size > 0 ? ", " : "", old ? "from " : "", digest);
+  }
+}
+
+char *system_version(const struct cluster_settings *settings, const char *program) {
+  struct bytes version = {0};
+  char *printed = printed_version(settings, program);
+  if (printed)
+    bytes_append_format(&version, "%s", printed);
+  free(printed);
+  append_digests(&version, settings->system, false);
+  append_digests(&version, settings->system, true);
+  return (char *)version.data;
 }

@@ -4,8 +4,9 @@
 
 #include "harness/settings/cluster.h"
 
-/* Returns the first line that the command prints, which the caller frees. Returns NULL if there is no such
- * key or the nodes run on other hosts, and also, after a warning from `program`, if the command fails. */
+/* Returns the first line that the command prints and the digests of the images, or NULL if there is neither.
+ * The caller frees it. There is no line if the nodes run on other hosts, or, after a warning from `program`,
+ * if the command fails. */
 char *system_version(const struct cluster_settings *settings, const char *program);
 
 #endif

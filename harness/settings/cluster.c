@@ -59,6 +59,11 @@ int cluster_settings_nodes(struct cluster_settings *settings, struct error *erro
                      "--nodes %d counts the nodes of all roles and leaves none for the role %s: use %zu or "
                      "more",
                      (int)settings->nodes, system->roles[0].name, system_min_nodes(system));
+  if (status == 0 && system_lists_nodes(system) && settings->nodes != system->nodes)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--nodes %d does not match the %d nodes that the key 'hostnames' or 'port' lists: omit it",
+        (int)settings->nodes, (int)system->nodes);
   if (status == 0 && system->addresses.count > 0 && (size_t)settings->nodes != system->addresses.count)
     return error_set(error, ERR_BAD_INPUT,
                      "--nodes %d does not match the %zu addresses in the key 'external'",
@@ -249,6 +254,13 @@ int cluster_settings_check(struct cluster_settings *settings, struct error *erro
   const int status = cluster_settings_resolve(settings, error);
   if (status != 0)
     return status;
+  const int line = system_container_line(settings->system);
+  if (line != 0 && settings->provider != PROVIDER_NETNS)
+    return error_set(error, settings->provider_reason[0] ? ERR_UNSUPPORTED : ERR_BAD_INPUT,
+                     "%s/system:%d: this key needs the provider netns: %s", settings->system->directory, line,
+                     settings->provider_reason[0] ? settings->provider_reason : "omit --provider");
+  if (system_pin_images(settings->system, settings->old.items, error) != 0)
+    return ERR_NOT_FOUND;
   /* Skip the check for required programs on remote hosts, which have their own, and inside a sandbox, whose
    * parent has already done it. */
   if (!settings->system->ours)
@@ -260,6 +272,12 @@ int cluster_settings_check(struct cluster_settings *settings, struct error *erro
 
 void cluster_settings_warn_of_access(const struct cluster_settings *settings, const char *program) {
   const struct system_description *system = settings->system;
+  if (system->engine_line != 0)
+    fprintf(
+        stderr,
+        "%s: warning: %s/system:%d: a container engine runs the server outside the node, where faults miss it. "
+        "Name its image with the key 'image' instead (docs/how-to/images.md)\n",
+        program, shown(system->directory), system->engine_line);
   if (!system->has_open_access || system->external || settings->provider == PROVIDER_NETNS)
     return;
   fprintf(

@@ -101,6 +101,7 @@ struct cluster_node {
   int64_t log_offset; /* Size of its log before that start. */
   bool has_run; /* The node has been started before, possibly by an earlier cluster in the same directory. */
   bool old_build;      /* The next start uses the old build. */
+  uint64_t image;      /* A hash of the digest of the image of its last start, or 0 */
   bool awaits_upgrade; /* It has had no other build. */
   bool off;            /* The node should not run, and cluster_start() ignores it. */
   /* The node starts with the description's `join` command, so it learns the membership from the others. */
@@ -172,6 +173,8 @@ struct cluster {
 
 /* Returns the command line that starts the node, according to the system's description. */
 struct words described_command(const struct cluster *cluster, size_t node);
+/* Returns a hash of the digest of the image that this command uses, or 0. */
+uint64_t described_image(const struct cluster *cluster, size_t node);
 /* Makes SYSTEM_SECRET available to the commands, and generates it unless this process has inherited one. */
 void described_share_secret(struct cluster *cluster, enum provider provider);
 

@@ -63,6 +63,7 @@ static struct words command_line(const struct cluster *cluster, size_t index, co
       .self = index,
       .joins = node->joins,
       .first_start = !node->has_run,
+      .old_build = node->old_build,
       .command = command,
       .primary = contact_of(cluster, index),
       .members = members,
@@ -79,6 +80,13 @@ struct words described_command(const struct cluster *cluster, size_t index) {
   struct words words = command_line(cluster, index, NULL);
   add_arguments(&words, &cluster->nodes[index]);
   return words;
+}
+
+uint64_t described_image(const struct cluster *cluster, size_t index) {
+  const struct system_description *system = cluster->system;
+  const struct system_role *role = &system->roles[system_role_of(system, cluster->initial_members, index)];
+  const char *digest = system_image_digest(system, role, cluster->nodes[index].old_build);
+  return digest ? checksum(digest, strlen(digest)) : 0;
 }
 
 int described_start_job(const struct cluster *cluster, size_t index, const char *command, struct job *job,

@@ -68,6 +68,7 @@ static void sample_disk(struct server *server, const struct cluster_node *node) 
 }
 
 void servers_note_load(struct servers *servers, struct cluster *cluster) {
+  layers_note_load(&servers->layers, cluster);
   for (size_t i = 0; is_inspected(cluster) && i < cluster->size; i++) {
     struct server *server = &servers->of[i];
     const struct cluster_node *node = &cluster->nodes[i];
@@ -133,7 +134,8 @@ static bool bypasses_clock(const struct server *server, const struct cluster_nod
 
 #define SCRIPT_BYTES_MAX (1 << 20)
 
-/* Returns a hash of the executable's path and arguments, or 0 if the server is unknown. */
+/* Returns a hash of the node's image and of the executable's path and arguments, or 0 if the server is
+ * unknown. */
 static uint64_t program_of(struct server *server, const struct cluster_node *node) {
   const ino_t listener = find_listener(server, node);
   const int pid = listener != 0 ? port_holder(node, listener) : 0;
@@ -144,7 +146,7 @@ static uint64_t program_of(struct server *server, const struct cluster_node *nod
   const ssize_t size = readlink(path, executable, sizeof executable);
   snprintf(path, sizeof path, "/proc/%d/cmdline", pid);
   if (size > 0 && file_read(path, &command, NULL) == 0) {
-    hash = checksum(executable, (size_t)size);
+    hash = checksum_fold(node->image, executable, (size_t)size);
     /* The first word only spells the path. A rewritten title has spaces and padding. */
     for (size_t i = 0, gaps = 0; i < command.size; i++)
       if (command.data[i] == ' ' || command.data[i] == '\0')
@@ -214,6 +216,7 @@ void servers_watch(struct servers *servers, struct cluster *cluster, const struc
     if (!aim->targets[i])
       continue;
     sample_disk(&servers->of[i], &cluster->nodes[i]);
+    layers_inspect(&servers->layers, cluster, i);
     if (aim->fault->touches & (TOUCHES_PROCESSES | TOUCHES_CLOCKS))
       find_other_port(&servers->of[i], &cluster->nodes[i]);
     if (aim->fault->touches & TOUCHES_PROCESSES)

@@ -5,6 +5,7 @@
 #define ASSAY_NEMESIS_INJECT_SERVERS_H
 
 #include "nemesis/cluster/cluster.h"
+#include "nemesis/inject/layers.h"
 #include "nemesis/schedule/schedule.h"
 
 /* Starts as zeros. */
@@ -19,6 +20,7 @@ struct servers {
     bool has_written, has_synced; /* Under load */
     bool had_data;                /* Before the last wipe */
   } of[CLUSTER_NODES_MAX];
+  struct layers layers;
 };
 
 /* Call this when the load begins, and whenever more operations have succeeded. */

@@ -1,6 +1,7 @@
 /* isolation.c: see isolation.h. Everything is on one tmpfs in the sandbox:
  *
  *   hosts      mounted over /etc/hosts for the whole sandbox
+ *   layers/    what nodes have changed in their images (base/process/node_links.h)
  *   n1-boot    the boot id of n1, from its first reboot on
  *   tmp/       in a node's mount namespace, the machine's /tmp
  *   n1-tmp/    the /tmp of n1, with a symbolic link to each entry of tmp/
@@ -23,6 +24,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process/node_links.h"
+
 #define HOSTS "/etc/hosts"
 
 static const char *const temporary[] = {"/tmp", "/dev/shm"};
@@ -31,27 +34,38 @@ struct isolation {
   char root[32];
   bool mounted, hosts_mounted, host_names;
   bool private[ARRAY_SIZE(temporary)];
-  char boot_ids[CLUSTER_NODES_MAX][64]; /* The path of each node's boot id; empty before its first reboot. */
+  char boot_ids[CLUSTER_NODES_MAX][64];  /* The path of each node's boot id; empty before its first reboot. */
+  struct words names[CLUSTER_NODES_MAX]; /* Each node's host name, and then its other names */
 };
 
 /* ---- Host names ---- */
 
-static bool is_node_name(const struct cluster *cluster, const char *word) {
-  for (size_t i = 0; i < cluster->size; i++)
-    if (strcmp(word, cluster->nodes[i].name) == 0)
-      return true;
+static bool is_node_name(const struct isolation *isolation, const char *word) {
+  for (const struct words *names = isolation->names; names < isolation->names + CLUSTER_NODES_MAX; names++)
+    for (size_t i = 0; i < names->count; i++)
+      if (strcmp(word, names->items[i]) == 0)
+        return true;
   return false;
+}
+
+/* The description may give a name such as n1 to another node. */
+static void name_nodes(struct isolation *isolation, const struct cluster *cluster) {
+  for (size_t i = 0; i < cluster->size; i++)
+    isolation->names[i] = system_hostnames(cluster->system, cluster->initial_members, i);
+  for (size_t i = 0; i < cluster->size; i++)
+    if (isolation->names[i].count == 0 || !is_node_name(isolation, cluster->nodes[i].name))
+      words_add(&isolation->names[i], "%s", cluster->nodes[i].name);
 }
 
 /* Appends a line of the machine's /etc/hosts, leaving out the node names, which other test setups may have
  * put there. */
-static void append_hosts_line(struct bytes *out, const struct cluster *cluster, char *line) {
+static void append_hosts_line(struct bytes *out, const struct isolation *isolation, char *line) {
   char *state = NULL;
   line[strcspn(line, "#")] = '\0';
   const char *address = strtok_r(line, " \t\r", &state);
   bool any = false;
   for (const char *name; address && (name = strtok_r(NULL, " \t\r", &state));) {
-    if (is_node_name(cluster, name))
+    if (is_node_name(isolation, name))
       continue;
     bytes_append_format(out, "%s %s", any ? "" : address, name);
     any = true;
@@ -63,12 +77,17 @@ static void append_hosts_line(struct bytes *out, const struct cluster *cluster, 
 static int mount_hosts(struct isolation *isolation, const struct cluster *cluster, struct error *error) {
   struct bytes old = {0}, text = {0};
   char *path = path_join(isolation->root, "hosts"), *state = NULL;
-  for (size_t i = 0; i < cluster->size; i++)
-    bytes_append_format(&text, "%s %s\n", cluster->nodes[i].host, cluster->nodes[i].name);
+  name_nodes(isolation, cluster);
+  for (size_t i = 0; i < cluster->size; i++) {
+    bytes_append_format(&text, "%s", cluster->nodes[i].host);
+    for (size_t name = 0; name < isolation->names[i].count; name++)
+      bytes_append_format(&text, " %s", isolation->names[i].items[name]);
+    bytes_append_u8(&text, '\n');
+  }
   int status = file_read(HOSTS, &old, error);
   bytes_append_u8(&old, 0);
   for (char *line = strtok_r((char *)old.data, "\n", &state); line; line = strtok_r(NULL, "\n", &state))
-    append_hosts_line(&text, cluster, line);
+    append_hosts_line(&text, isolation, line);
   if (status == 0)
     status = file_replace(path, text.data, text.size, error);
   if (status == 0 && (chmod(path, 0644) != 0 || mount(path, HOSTS, NULL, MS_BIND, NULL) != 0))
@@ -231,7 +250,7 @@ int isolation_prepare(const struct isolation *isolation, const struct cluster_no
     options->boot_id = isolation->boot_ids[node->index];
     status = keep_plain_proc(isolation, binds, error);
   }
-  options->host_name = isolation->host_names ? node->name : NULL;
+  options->host_name = isolation->host_names ? isolation->names[node->index].items[0] : NULL;
   options->binds = binds->items;
   if (!options->binds && node->cluster->system->has_node_mounts) /* Its mounts must end with it. */
     options->binds = no_binds;
@@ -263,6 +282,14 @@ int isolation_reboot(struct isolation *isolation, const struct cluster_node *nod
 
 /* ---- Opening and closing ---- */
 
+static void make_layers(const struct isolation *isolation) {
+  char *layers = path_join(isolation->root, "layers");
+  unlink(NODE_LAYERS_LINK);
+  if (mkdir(layers, 0755) != 0 || symlink(layers, NODE_LAYERS_LINK) != 0)
+    log_warn("no image can run: cannot create " NODE_LAYERS_LINK ": %s", strerror(errno));
+  free(layers);
+}
+
 struct isolation *isolation_open(const struct cluster *cluster) {
   struct isolation *isolation = xcalloc(1, sizeof *isolation);
   struct error error = {0};
@@ -273,6 +300,8 @@ struct isolation *isolation_open(const struct cluster *cluster) {
     log_warn("the nodes share the host name and /tmp: cannot mount a tmpfs: %s", strerror(errno));
     return isolation;
   }
+  if (system_has_images(cluster->system))
+    make_layers(isolation);
   if (mount_hosts(isolation, cluster, &error) != 0)
     log_warn("the node names do not resolve, and the nodes share the host name: %s", error.message);
   else if (can_set_host_name())
@@ -292,5 +321,7 @@ void isolation_close(struct isolation *isolation) {
   if (isolation->mounted)
     umount2(isolation->root, MNT_DETACH);
   rmdir(isolation->root);
+  for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
+    words_free(&isolation->names[i]);
   free(isolation);
 }

@@ -196,7 +196,11 @@ static int wipe_master(const char *data, struct error *error) {
 
 int local_wipe(struct cluster *cluster, size_t node, struct error *error) {
   char *data = path_join(cluster->nodes[node].directory, "data");
-  const int status = cluster->nodes[node].worker ? wipe_master(data, error) : directory_clear(data, error);
+  char *layer = path_join(NODE_LAYERS_LINK, cluster->nodes[node].name);
+  int status = cluster->nodes[node].worker ? wipe_master(data, error) : directory_clear(data, error);
+  if (status == 0 && system_has_images(cluster->system))
+    status = directory_remove(layer, error);
+  free(layer);
   free(data);
   /* A power loss must not bring the old data back. */
   return status ?: local_disks_write_back_one(local_disks(cluster), node, error);

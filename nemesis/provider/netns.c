@@ -26,7 +26,8 @@ struct netns {
 static int open_node(const struct netns *netns, struct cluster_node *node, struct error *error) {
   netns_links_host(node->index, node->host, sizeof node->host);
   node->peer_port = PEER_PORT;
-  node->client_port = CLIENT_PORT;
+  node->client_port =
+      system_port(node->cluster->system, node->cluster->initial_members, node->index) ?: CLIENT_PORT;
   node->extra_port = EXTRA_PORT;
   const int network = network_make(netns->home, error);
   if (network < 0)

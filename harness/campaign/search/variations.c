@@ -28,7 +28,8 @@ static bool set_nodes(struct settings *settings, int64_t nodes) {
   const struct cluster_settings *cluster = &settings->cluster;
   const struct system_description *system = cluster->system;
   if (settings->given.nodes || settings->schedule || settings->paces.count > 0 || system->external ||
-      system->role_count > 1 || !settings_is_on_this_machine(settings) || nodes == cluster->nodes ||
+      system->role_count > 1 || system_lists_nodes(system) || !settings_is_on_this_machine(settings) ||
+      nodes == cluster->nodes ||
       (nodes > cluster->nodes && (system->nodes_line != 0 || settings->given.clients)))
     return false;
   settings->cluster.nodes = nodes;

@@ -7,6 +7,7 @@
 
 #include "harness/cli/system/new.h"
 #include "harness/cli/system/try.h"
+#include "harness/cluster/image/enter.h"
 #include "harness/common/commands.h"
 #include "harness/common/document.h"
 #include "harness/common/program.h"
@@ -124,28 +125,56 @@ static int list_system_command(int argc, char **argv) {
 
 #define FETCH_TIMEOUT_S 3600
 
-static int run_fetch_script(const struct system_description *system, struct error *error) {
-  char *script = system_fetch_script(system), how[64];
-  if (!script)
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "the system %s has no fetch.sh, so there is nothing to fetch; assay system list shows whether its packages are installed (docs/reference/system-description.md)",
-        system->name);
+/* Runs the words in the system's folder. `subject` names them in an error. */
+static int run_fetcher(const struct system_description *system, char *const *words, const char *subject,
+                       struct error *error) {
   /* timeout(1) signals the script's whole process group, at its limit or when this process dies. */
   struct words command = {0};
   words_add_all(&command, (const char *const[]){"setpriv", "--pdeathsig=TERM", "timeout", "--verbose",
                                                 "--kill-after=5", NULL});
   words_add(&command, "%d", FETCH_TIMEOUT_S);
-  words_add_all(&command, (const char *const[]){"/bin/sh", script, NULL});
+  words_add(&command, "/bin/sh");
+  words_add_all(&command, (const char *const *)words);
   int wait_status = 0;
+  char how[64];
   const int status = program_run(command.items, system->directory, STDOUT_FILENO, STDERR_FILENO,
                                  2 * NS_PER_S * FETCH_TIMEOUT_S, &wait_status, error);
   words_free(&command);
-  free(script);
   if (status != 0 || wait_status == 0)
     return status;
   process_describe_end(wait_status, how, sizeof how);
-  return error_set(error, ERR_IO, "%s/fetch.sh failed (%s)", system->directory, how);
+  return error_set(error, ERR_IO, "%s failed (%s)", subject, how);
+}
+
+static int run_fetch_script(const struct system_description *system, struct error *error) {
+  char *script = system_fetch_script(system), *subject = path_join(system->directory, "fetch.sh");
+  int status = 0;
+  if (script)
+    status = run_fetcher(system, (char *[]){script, NULL}, subject, error);
+  else if (!system_has_images(system))
+    status = error_set(
+        error, ERR_BAD_INPUT,
+        "the system %s has no fetch.sh and no image, so there is nothing to fetch; assay system list shows whether its packages are installed (docs/reference/system-description.md)",
+        system->name);
+  free(subject);
+  free(script);
+  return status;
+}
+
+static int fetch_images(const struct system_description *system, bool if_needed, struct error *error) {
+  const struct system_role *group;
+  int status = 0;
+  for (size_t i = 0; status == 0 && (group = system_group(system, i)); i++) {
+    struct words command = system_image_fetch_command(system, group, if_needed);
+    struct bytes subject = {0};
+    bytes_append_format(&subject, "%s/system:%d: fetching the image", system->directory,
+                        group->container.image_line);
+    if (command.count > 0)
+      status = run_fetcher(system, command.items, (const char *)subject.data, error);
+    bytes_free(&subject);
+    words_free(&command);
+  }
+  return status ?: system_pin_images(system, (const char *const[]){NULL}, error);
 }
 
 struct fetch_settings {
@@ -166,11 +195,14 @@ static int fetch_system(void *context, struct error *error) {
   struct system_description *system;
   if (system_find(settings->name, &system, error) != 0)
     return ERR_BAD_INPUT;
-  if (settings->if_needed && !needs_fetching(system)) {
+  const bool runs_script = !settings->if_needed || needs_fetching(system);
+  if (!runs_script && !system_has_images(system)) {
     system_free(system);
     return 0;
   }
-  int status = run_fetch_script(system, error);
+  /* The script comes first, because it may build an image. */
+  int status =
+      (runs_script ? run_fetch_script(system, error) : 0) ?: fetch_images(system, settings->if_needed, error);
   if (status == 0 && system_check_needs(system, error) != 0)
     status = ERR_UNAVAILABLE;
   if (status == 0)
@@ -183,11 +215,12 @@ static int fetch_system_command(int argc, char **argv) {
   struct fetch_settings settings = {0};
   const struct flag flags[] = {
       {"if-needed", FLAG_BOOL, &settings.if_needed, NULL,
-       "do nothing if there is no fetch.sh, or if everything in the key 'needs' is installed", 0, 0}};
+       "skip fetch.sh if everything in the key 'needs' is installed, and images that cannot have changed", 0,
+       0}};
   return command_run(
       &(struct command_frame){
           .program = "assay system fetch",
-          .summary = "Downloads and builds a system that has no package, by running fetch.sh in its folder.\n"
+          .summary = "Runs fetch.sh in the folder of a system that has no package, and unpacks its images.\n"
                      "Exit codes: 0 the system is ready, 3 it is not, 64 usage error.",
           .positional = "SYSTEM",
           .values = {&settings.name},
@@ -232,10 +265,12 @@ static int client_system_command(int argc, char **argv) {
 int system_command(int argc, char **argv) {
   static const struct command commands[] = {
       {"list", "list the systems that come with Assay", list_system_command},
-      {"fetch", "download and build a system that has no package, such as alluxio", fetch_system_command},
+      {"fetch", "download a system that has no package, such as alluxio, or its images",
+       fetch_system_command},
       {"new", "create a description for a system of your own", new_system_command},
       {"try", "smoke-test a description: start its nodes and call each function once", try_system_command},
       {"client", "run the built-in client for etcd or ZooKeeper", client_system_command},
+      {"enter", "run a command in the image of a node; Assay calls this itself", image_enter_command},
   };
   return command_dispatch("assay system",
                           "Manages descriptions of other systems, which assay run --system can "

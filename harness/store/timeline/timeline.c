@@ -281,6 +281,8 @@ static void take(struct timeline *timeline, json_t *event) {
     timeline->probe = json_incref(event);
   else if (strcmp(kind, "places") == 0 && !timeline->places)
     timeline->places = json_incref(event);
+  else if (strcmp(kind, "outside-volumes") == 0 && !timeline->outside_volumes)
+    timeline->outside_volumes = json_incref(event);
   else if (strcmp(kind, "done") == 0)
     take_done(timeline, event);
   else if (strcmp(kind, "data-read") == 0)
@@ -502,6 +504,7 @@ void timeline_free(struct timeline *timeline) {
   json_decref(timeline->not_live);
   json_decref(timeline->probe);
   json_decref(timeline->places);
+  json_decref(timeline->outside_volumes);
   json_decref(timeline->unavailable);
   *timeline = (struct timeline){0};
 }

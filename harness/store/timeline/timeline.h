@@ -126,8 +126,9 @@ struct timeline {
   json_t *not_live;     /* The event that names the nodes that did not recover, or NULL */
   struct timeline_final_read final_read;
   struct timeline_data data;
-  json_t *places; /* The event with the coverage of crash points, or NULL */
-  json_t *probe;  /* The event of harness/settings/probe.h, or NULL */
+  json_t *places;          /* The event with the coverage of crash points, or NULL */
+  json_t *outside_volumes; /* The event with the files that changed there, or NULL */
+  json_t *probe;           /* The event of harness/settings/probe.h, or NULL */
   int64_t paged_listings;
   int64_t named_oks, oks; /* Successes whose response named its node, and all of them */
   char duplicate_id[300]; /* Describes an id that the system issued twice, or is empty */

@@ -14,6 +14,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "base/process/node_links.h"
 #include "nemesis/clock/clock.h"
 #include "nemesis/clock/program.h"
 #include "nemesis/clock/tracer/tracer.h"
@@ -163,7 +164,7 @@ static void install_filter(struct thread *thread, int step) {
 
 static void open_page(struct thread *thread) {
   char path[PATH_MAX + sizeof(long)] = {0};
-  snprintf(path, PATH_MAX, "%s", tracer.page_path);
+  snprintf(path, PATH_MAX, "%s", can_read(thread, NODE_IMAGE_CLOCK) ? NODE_IMAGE_CLOCK : tracer.page_path);
   const long at = call_scratch(&thread->saved, sizeof path);
   tracee_write(thread, at, path, (strlen(path) / sizeof(long) + 1) * sizeof(long));
   INJECT(thread, AFTER_OPEN, SYS_openat, AT_FDCWD, at, O_RDONLY | O_CLOEXEC);
