@@ -4,6 +4,7 @@ add_library(assay-systems STATIC actions.c description.c command.c find.c lines.
   images/cache.c images/keys.c images/nodes.c ${own})
 target_link_libraries(assay-systems PUBLIC assay-operations)
 assay_test(systems-description test/description_test.c LINK assay-systems)
+assay_test(systems-images images/test/keys_test.c LINK assay-systems)
 assay_test(systems-habits test/habits_test.c LINK assay-systems)
 assay_script_test(systems-rabbitmq-client COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test/rabbitmq_client_test.py)
 add_subdirectory(clients)

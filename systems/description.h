@@ -163,6 +163,9 @@ void system_free(struct system_description *system); /* ignores NULL and system_
 /* Returns the description of the reference master, the default system. It is never freed. */
 const struct system_description *system_own(void);
 
+/* Returns true if `text` contains a match of a valid extended regular expression. */
+bool description_matches(const char *text, const char *pattern);
+
 /* Returns the folder of the systems that ship with Assay. The caller frees it. */
 char *system_shipped_directory(void);
 

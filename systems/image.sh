@@ -2,7 +2,7 @@
 # Copies an image with skopeo and unpacks it with umoci, for `assay system fetch`. images/cache.c describes the cache.
 #   sh image.sh REFERENCE TRANSPORT PATH REST CACHE RECORD STAMP
 # An interrupted call leaves no partial image, and several calls may run at once.
-reference=$1 transport=$2 path=$3 rest=$4 cache=$5 record=$6 stamp=$7
+reference=$1 transport=$2 path=$3 rest=$4 cache=${5%/} record=$6 stamp=$7
 
 fail() {
   printf '%s\n' "$1" >&2
@@ -21,11 +21,15 @@ trap 'chmod -R u+rwX "$work"; rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 
 if [ -n "$path" ]; then
-  ln -s "$path" source # skopeo cannot take a path with a colon.
+  # skopeo cannot take a path with a colon, and some versions fail on a compressed archive.
+  case $(od -An -N2 -tx1 "$path" 2>/dev/null) in
+  ' 1f 8b') gzip -dc "$path" >source ;;
+  *) ln -s "$path" source ;;
+  esac || exit
   if [ -z "$transport" ] && [ -d "$path" ]; then
     transport=oci
   elif [ -z "$transport" ]; then
-    tar -tf "$path" >members || fail "$path is neither an archive from docker save nor an OCI archive or folder"
+    tar -tf source >members || fail "$path is neither an archive from docker save nor an OCI archive or folder"
     grep -qxE '(\./)?manifest\.json' members && transport=docker-archive || transport=oci-archive
   fi
   source=$transport:source${rest:+:$rest}
@@ -48,7 +52,7 @@ skopeo inspect --raw "$source" >manifest && digest=$(skopeo manifest-digest mani
 case $source in docker://*) source=$(by_digest "$source" "$digest") ;; esac
 image=$cache/${digest#sha256:}
 if [ ! -d "$image" ]; then
-  mkdir image && skopeo copy --quiet --remove-signatures --dest-oci-accept-uncompressed-layers "$source" oci:layout:image &&
+  mkdir image && skopeo copy --quiet --remove-signatures --dest-compress-format gzip --dest-compress-level 1 "$source" oci:layout:image &&
     skopeo inspect --config oci:layout:image >image/config.json && umoci --log error raw unpack --rootless --image layout:image image/rootfs ||
     fail "cannot unpack $reference into $cache"
   chmod -R u+rwX image && { mv -T image "$image" || [ -d "$image" ]; } || exit

@@ -6,8 +6,7 @@
 #ifndef ASSAY_SYSTEMS_SYNTAX_H
 #define ASSAY_SYSTEMS_SYNTAX_H
 
-#include "base/base.h"
-#include "base/containers/words.h"
+#include "systems/description.h"
 
 #define BLANKS " \t"
 
@@ -81,8 +80,5 @@ void description_split(const char *text, struct words *words);
 /* Returns true if `text`, or a script in the folder that it names, matches the pattern. */
 bool description_scripts_match(const struct description_source *source, const char *text,
                                const char *pattern);
-
-/* Returns true if `text` contains a match of a valid extended regular expression. */
-bool description_matches(const char *text, const char *pattern);
 
 #endif

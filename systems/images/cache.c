@@ -124,7 +124,7 @@ struct words system_image_fetch_command(const struct system_description *system,
   if (!group->container.image)
     return command;
   struct source source = find_source(system, group->container.image);
-  char digest[DIGEST_SIZE + 1], *shipped = system_shipped_directory(), *cache = cache_path(".");
+  char digest[DIGEST_SIZE + 1], *shipped = system_shipped_directory(), *cache = cache_path("");
   const bool is_current = (*source.path || strstr(source.rest, "@sha256:")) && !look_up(&source, digest);
   if (!if_needed || !is_current) {
     words_add(&command, "%s/image.sh", shipped);

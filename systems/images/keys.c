@@ -14,7 +14,7 @@ bool container_has_key(const char *key) {
 bool container_uses_engine(const struct description_source *source, const char *command) {
   return description_scripts_match(
       source, command,
-      "(^|\n)([^#\n]*[^#\n[:alnum:]_-])?(docker|podman|nerdctl)[}\"']*(-compose)?( +[^ \n;&|]+){0,4} +(run|start|up)( |\n|$)");
+      "(^|\n)([^#\n]*([^#\n[:alnum:]_-]|:-))?(docker|podman|nerdctl)[}\"']*(-compose)?( +[^ \n;&|]+){0,4} +(run|start|up)( |\n|$)");
 }
 
 static void add_volume(struct system_container *container, struct system_volume volume) {

@@ -36,12 +36,17 @@ static uint64_t fold_file(uint64_t digest, const char *path) {
   return digest;
 }
 
-/* A variable may name a build or a configuration outside the folder. */
+/* A variable or a volume may name a build or a configuration outside the folder. */
 static uint64_t digest_of_files(const struct cluster_settings *cluster, const char *known_directory) {
   const struct system_description *system = cluster->system;
   uint64_t digest = system->directory ? system_digest(system->directory, known_directory) : 0;
   for (size_t i = 0; i < system->variables.count; i++)
     digest = fold_file(digest, getenv(system->variables.items[i]) ?: "");
+  const struct system_role *group;
+  for (size_t i = 0; (group = system_group(system, i)); i++)
+    for (size_t j = 0; j < group->container.volume_count; j++)
+      if (group->container.volumes[j].kind == VOLUME_FILES)
+        digest = fold_file(digest, group->container.volumes[j].source);
   return fold_file(digest, cluster->master_path);
 }
 

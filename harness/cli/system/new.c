@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/operations/models.h"
+#include "harness/cli/system/compose/compose.h"
 #include "harness/common/commands.h"
 #include "harness/common/help_texts.h"
 #include "systems/description.h"
@@ -12,7 +13,8 @@
 #define DEFAULT_MODEL "register"
 
 struct new_system {
-  const char *directory, *model;
+  const char *directory, *model, *compose;
+  struct flag_list services;
 };
 
 struct system_template {
@@ -28,7 +30,8 @@ static const struct system_template of_objects = {"template",
                                                 "a small file server and its client",
                                                 {"server.py", "client.py", "system"},
                                                 "CACHE"},
-                                    of_mounts = {"posix", "the description of a local mount", {"system"}};
+                                    of_mounts = {"posix", "the description of a local mount", {"system"}},
+                                    of_compose = {"compose", NULL, {"client.py"}};
 
 static const char *const real_systems[MODEL_COUNT + 1] = {[MODEL_S3] = "minio",
                                                           [MODEL_POSIX] = "moosefs",
@@ -78,6 +81,13 @@ static void print_next_steps(const struct new_system *new, const struct system_t
   /* A plain name such as etcd could select a shipped system. */
   const char *prefix = strchr(new->directory, '/') ? "" : "./", *folder = shell_word(new->directory);
   const char *real = real_systems[model_named(text_of(new->model))];
+  if (new->compose) {
+    printf("Check %s/system, fill in client.py or name a built-in client, and then run:\n"
+           "  assay system fetch %s%s\n"
+           "  assay system try %s%s\n",
+           shown(new->directory), prefix, folder, prefix, folder);
+    return;
+  }
   printf("%s now contains %s. Run it, then adapt it to your system:\n"
          "  assay system try %s%s\n"
          "  assay run --system %s%s\n",
@@ -95,6 +105,9 @@ static int make_system(void *context, struct error *error) {
   if (!chosen)
     return error_set(error, ERR_BAD_INPUT, "--model %.60s has no workload; use one of %s", shown(new->model),
                      model_names(true).text);
+  if (new->services.count > 0 && !new->compose)
+    return error_set(error, ERR_BAD_INPUT, "--services selects from a Compose file: add --compose FILE");
+  chosen = new->compose ? &of_compose : chosen;
   if (file_exists(new->directory))
     return error_set(error, ERR_BAD_INPUT, "%s already exists: specify a new folder", new->directory);
   char *systems = system_shipped_directory(), *examples = path_join(systems, "../examples"),
@@ -102,6 +115,9 @@ static int make_system(void *context, struct error *error) {
   int status = directory_make(new->directory, error);
   for (size_t i = 0; chosen->files[i] && status == 0; i++)
     status = copy_file(example, chosen->files[i], new, error);
+  if (status == 0 && new->compose)
+    status = compose_import(
+        &(struct compose_request){new->compose, new->services.items, new->directory, new->model}, error);
   if (status == 0)
     print_next_steps(new, chosen, systems);
   else
@@ -116,12 +132,19 @@ int new_system_command(int argc, char **argv) {
   struct new_system new = {.model = DEFAULT_MODEL};
   char help[sizeof(struct model_names) + 40];
   snprintf(help, sizeof help, "data model: %s (default " DEFAULT_MODEL ")", model_names(true).text);
-  const struct flag flags[] = {{"model", FLAG_STRING, &new.model, "MODEL", help, 0, 0}};
+  const struct flag flags[] = {
+      {"model", FLAG_STRING, &new.model, "MODEL", help, 0, 0},
+      {"compose", FLAG_STRING, &new.compose, "FILE",
+       "describe the services of a Compose file, or of the JSON from docker compose config; - reads standard input",
+       0, 0},
+      {"services", FLAG_LIST, &new.services, "NAMES",
+       "with --compose, take only these services, with commas between them", 0, 0}};
   return command_run(
       &(struct command_frame){
           .program = "assay system new",
           .examples = system_new_examples,
-          .summary = "Creates a folder with a small working system, as a starting point for your own.",
+          .summary =
+              "Creates a folder with a small working system, as a starting point for your own, or with the cluster of a Compose file.",
           .positional = "DIR",
           .values = {&new.directory},
           FLAGS(flags),

@@ -148,6 +148,8 @@ static int execute(const struct entering *entering, struct root *root, const cha
   if (status == 0 && !json_object_get(environment, "HOME"))
     set(environment, "HOME", strlen("HOME"), user.home);
   struct words entries = pass_variables(environment, root->config, &script);
+  bytes_append_format(&script, "command -v env >/dev/null || alias env='" ROOT_LOADER
+                               " --library-path " ROOT_LIBRARIES " " ROOT_ENV "'; ");
   bytes_append_format(&script, "alias exec='exec '\n%s", command);
   const char *directory = document_string(root->config, "WorkingDir", "");
   if (status == 0 && (chroot(root->path) != 0 || chdir("/") != 0 ||

@@ -204,7 +204,7 @@ static int mount_shell(struct root *root, struct error *error) {
   char *path = dladdr((void *)getauxval(AT_BASE), &loader) != 0 ? realpath(loader.dli_fname, NULL) : NULL;
   if (!path)
     return error_set(error, ERR_UNSUPPORTED, "cannot find the dynamic loader of this machine");
-  int status = mount_files(root, "/bin/sh", ROOT_SHELL, error) ?: mount_files(root, path, ROOT_LOADER, error);
+  int status = mount_files(root, "/bin/sh", ROOT_SHELL, error) ?: mount_files(root, "/usr/bin/env", ROOT_ENV, error) ?: mount_files(root, path, ROOT_LOADER, error);
   *strrchr(path, '/') = '\0';
   status = status ?: mount_files(root, path, ROOT_LIBRARIES, error);
   free(path);

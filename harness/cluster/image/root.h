@@ -6,7 +6,8 @@
 
 #include "systems/description.h"
 
-/* Paths in the image. An image may lack a shell, so it gets that of the host, with its loader and libraries.
+/* Paths in the image. An image may lack sh and env, so it gets those of the host, with their loader and
+ * libraries.
  */
 #define ROOT_FOLDER "/assay"
 #define ROOT_DATA "/.assay/data"
@@ -14,6 +15,7 @@
 #define ROOT_LIBRARIES "/.assay/lib"
 #define ROOT_LOADER "/.assay/loader"
 #define ROOT_SHELL "/.assay/sh"
+#define ROOT_ENV "/.assay/env"
 
 struct root {
   const struct system_description *system;

@@ -1,6 +1,5 @@
 /* images.c: names the files that nodes changed outside the volumes of their images. */
 #include "harness/judge/verdict/internal.h"
-#include "harness/judge/verdict/requested.h"
 #include "nemesis/schedule/crash/place.h"
 
 #define FILES_NAMED 3
@@ -22,7 +21,13 @@ bool judge_volumes(const struct run_evidence *evidence, struct judgement *judgem
   }
   if (json_object_size(files) > 0)
     bytes_append_format(&list, " and %zu more", json_object_size(files));
-  const bool has_disk_faults = requested_count_installed(evidence->timeline, "disk," CRASH_POINT) > 0;
+  bool has_disk_faults =
+      false; /* Those without an effect count too, because these files may be the reason. */
+  for (size_t i = 0; i < evidence->timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &evidence->timeline->faults[i];
+    has_disk_faults |=
+        !fault->skipped && (strcmp(fault->family, "disk") == 0 || strcmp(fault->family, CRASH_POINT) == 0);
+  }
   if (list.size > 0) {
     add_caveat(
         judgement, has_disk_faults ? "missed files" : "outside volumes",
