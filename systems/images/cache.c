@@ -47,6 +47,19 @@ static char *path_in(const char *folder, const char *name, size_t size) {
   return (char *)path.data;
 }
 
+/* A path may have colons too, so it ends at the last one before which there is a file, or else at the first.
+ */
+static size_t path_size(const char *folder, const char *name) {
+  size_t size = strcspn(name, ":");
+  for (size_t end = size; name[end] != '\0';) {
+    end += 1 + strcspn(name + end + 1, ":");
+    char *path = path_in(folder, name, end);
+    size = file_exists(path) ? end : size;
+    free(path);
+  }
+  return size;
+}
+
 static void take_stamp(struct source *source) {
   char *index = path_join(source->path, "index.json");
   struct bytes state = {0};
@@ -68,14 +81,14 @@ static struct source find_source(const struct system_description *system, const 
   const bool has_transport = description_matches(name, "^(oci|oci-archive|docker-archive|dir):");
   source.transport = strndup(name, has_transport ? strcspn(name, ":") : 0);
   name += has_transport ? strlen(source.transport) + 1 : 0;
-  const char *colon = strchr(name, ':'), *end = colon ?: name + strlen(name);
-  source.path = path_in(system->directory, name, (size_t)(end - name));
+  const size_t size = path_size(system->directory, name);
+  source.path = path_in(system->directory, name, size);
   char *index = path_join(source.path, "index.json");
   const bool is_local = has_transport ||
                         description_matches(name, "^[./]|^[^:]*[.](tar|tgz|tar[.][a-z0-9]+)(:|$)") ||
                         file_exists(index);
   free(index);
-  source.rest = xstrdup(!is_local ? name : colon ? colon + 1 : "");
+  source.rest = xstrdup(!is_local ? name : name + size + (name[size] == ':'));
   if (is_local)
     take_stamp(&source);
   else
@@ -179,6 +192,8 @@ static int pin(const struct system_description *system, const struct system_role
               own->image_line, source.reference, problem, (const char *)remedy.data);
   else
     setenv(variable_of(system, group, old).name, digest, 1);
+  if (!problem && *source.path && !*source.stamp)
+    log_warn("%s no longer exists, so the image of the last fetch is used", shown(source.path));
   bytes_free(&remedy);
   source_free(&source);
   return problem ? ERR_NOT_FOUND : 0;

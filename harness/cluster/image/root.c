@@ -139,10 +139,12 @@ static int mount_files(struct root *root, const char *source, const char *target
  * one durable step, so a power loss cannot remove it or leave a part of it. */
 static int mount_data(const struct root *root, const struct system_volume *volume, struct error *error) {
   const char *parent = root->group->nodes > 0 ? getenv("ASSAY_DATA") : TASK_VOLUMES;
+  char unfinished[64];
+  snprintf(unfinished, sizeof unfinished, ".new-%s", root->name);
   char *name = xstrdup(volume->source ?: volume->target + 1);
   for (char *slash; (slash = strchr(name, '/'));)
     *slash = '-';
-  char *path = path_join(parent, name), *partial = path_join(parent, ".new-volume"),
+  char *path = path_join(parent, name), *partial = path_join(parent, unfinished),
        *seed = path_join(TASK_VOLUMES, name),
        *initial = volume->source && file_exists(seed) ? xstrdup(seed)
                                                       : resolve(root, volume->target, MISSING_DIRECTORY);
