@@ -1,6 +1,6 @@
 # The reference master's description is embedded, because the programs are copied to other machines without any data files.
 assay_embed(assay/system system_text_of_assay own)
-add_library(assay-systems STATIC actions.c description.c command.c find.c lines.c needs.c roles.c storage_clients.c values.c
+add_library(assay-systems STATIC actions.c description.c command.c find.c groups.c lines.c needs.c roles.c storage_clients.c values.c
   images/cache.c images/keys.c images/nodes.c ${own})
 target_link_libraries(assay-systems PUBLIC assay-operations)
 assay_test(systems-description test/description_test.c LINK assay-systems)

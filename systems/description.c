@@ -14,30 +14,15 @@
 #include "base/operations/models.h"
 #include "systems/actions.h"
 #include "systems/images/keys.h"
+#include "systems/reading.h"
 #include "systems/storage_clients.h"
 
-#define KEYS_MAX 56
-#define ROLE_NAME_MAX 24
-#define ROLE_KEYS 6
 #define BUILTIN_CLIENTS 64
 #define ACTION_NS (20 * NS_PER_S)
 
-struct reading {
-  struct description_source source;
-  struct description_key keys[KEYS_MAX];
-  int last_line;      /* where a missing key is reported */
-  int line[KEYS_MAX]; /* line of each key; 0 if not seen yet */
-  char *disk, *questions, *processes, *variables, *tmp, *environment, *needs, *external, *role, *client_roles,
-      *shared_directory, *access, *clock;
-  struct system_description *system;
-  struct system_role defaults, *group; /* `group` is the role or task whose keys are being read */
-  int role_line[SYSTEM_NODES_MAX];     /* the line of each `role` */
-  int peer_line[SYSTEM_NODES_MAX + 1]; /* the line of `peer` before the first role, and in each role */
-};
-
 static void name_keys(struct reading *reading, struct system_description *system) {
   const struct description_key keys[] = {
-      /* The first ROLE_KEYS keys belong to a role; begin_role() redirects them in this order. */
+      /* The first ROLE_KEYS keys belong to a role; groups.c redirects them in this order. */
       {{"start", FLAG_STRING, &system->start, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND, .per_role = true},
       {{"bootstrap", FLAG_STRING, &system->bootstrap, NULL, NULL, 0, 0},
        .syntax = VALUE_COMMAND,
@@ -126,169 +111,6 @@ static char *list_words(const char *const *words, size_t count) {
   }
   bytes_append_u8(&list, 0);
   return (char *)list.data;
-}
-
-/* Returns the line of a key, or 0 if the file does not have it. */
-static int line_of(const struct reading *reading, const char *key) {
-  for (size_t i = 0; i < reading->source.key_count; i++)
-    if (strcmp(reading->keys[i].flag.name, key) == 0)
-      return reading->line[i];
-  return 0;
-}
-
-#define REFUSE(reading, ...) SOURCE_REFUSE(&(reading)->source, __VA_ARGS__)
-
-static void set_default(char **text, const char *fallback) {
-  if (!*text && fallback)
-    *text = xstrdup(fallback);
-}
-
-/* ---- Roles ---- */
-
-static struct system_role *find_role(struct system_description *system, const char *name) {
-  for (size_t i = 0; i < system->role_count; i++)
-    if (system->roles[i].name && strcmp(system->roles[i].name, name) == 0)
-      return &system->roles[i];
-  return NULL;
-}
-
-static int check_group_name(const struct reading *reading, const char *key, const char *name, int line) {
-  if (!islower((unsigned char)name[0]) ||
-      name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0' || strlen(name) > ROLE_NAME_MAX)
-    return REFUSE(reading, line,
-                  "%s takes one name of up to %d lower-case letters, digits and hyphens, such as name-node, "
-                  "not '%.60s'",
-                  key, ROLE_NAME_MAX, name);
-  return system_find_group(reading->system, name)
-             ? REFUSE(reading, line, "the %s %s is already defined", key, name)
-             : 0;
-}
-
-/* Makes the role keys that follow belong to `role`. */
-static void begin_group(struct reading *reading, struct system_role *role, const char *name) {
-  *role = (struct system_role){.name = xstrdup(name)};
-  reading->group = role;
-  void *const targets[ROLE_KEYS] = {&role->start, &role->bootstrap, &role->join,
-                                    &role->peer,  &role->between,   &role->nodes};
-  for (size_t i = 0; i < ROLE_KEYS; i++) {
-    assert(reading->keys[i].per_role);
-    reading->keys[i].flag.target = targets[i];
-    reading->line[i] = 0;
-  }
-}
-
-static int begin_task(struct reading *reading, const char *name, int line) {
-  struct system_description *system = reading->system;
-  if (check_group_name(reading, "task", name, line) != 0)
-    return ERR_BAD_INPUT;
-  if (system->role_count == 0)
-    return REFUSE(reading, line, "a task must follow a role: write 'role NAME' above the keys of the nodes");
-  if (system->task_count == SYSTEM_TASKS_MAX)
-    return REFUSE(reading, line, "too many tasks: a description has at most %d", SYSTEM_TASKS_MAX);
-  begin_group(reading, &system->tasks[system->task_count++], name);
-  reading->group->container.image_line = line;
-  return 0;
-}
-
-static int begin_role(struct reading *reading, const char *name, int line) {
-  static const char *const not_inherited[] = {"bootstrap", "join", "nodes", "hostnames", "after"};
-  struct system_description *system = reading->system;
-  if (check_group_name(reading, "role", name, line) != 0)
-    return ERR_BAD_INPUT;
-  if (system->role_count == SYSTEM_NODES_MAX)
-    return REFUSE(reading, line, "too many roles: a cluster has at most %d nodes", SYSTEM_NODES_MAX);
-  for (size_t i = 0; system->role_count == 0 && i < ARRAY_SIZE(not_inherited); i++)
-    if (line_of(reading, not_inherited[i]) != 0)
-      return REFUSE(reading, line_of(reading, not_inherited[i]),
-                    "%s belongs to a role in a description with roles: move it below a line 'role NAME'",
-                    not_inherited[i]);
-  reading->role_line[system->role_count] = line;
-  begin_group(reading, &system->roles[system->role_count++], name);
-  return 0;
-}
-
-/* Marks the roles that serve clients and moves them to the front, so that their nodes are n1, n2 and so on.
- */
-static int order_roles(const struct reading *reading, struct system_description *system) {
-  struct words names = {0};
-  int status = 0;
-  description_split(reading->client_roles, &names);
-  system->roles[0].serves = names.count == 0;
-  for (size_t i = 0; i < names.count && status == 0; i++) {
-    struct system_role *role = find_role(system, names.items[i]);
-    if (role)
-      role->serves = true;
-    else
-      status = REFUSE(reading, line_of(reading, "client-roles"),
-                      "client-roles names '%.60s', but there is no line 'role %.60s'", names.items[i],
-                      names.items[i]);
-  }
-  words_free(&names);
-  for (size_t i = 0, front = 0; i < system->role_count; i++) {
-    const struct system_role role = system->roles[i];
-    if (!role.serves)
-      continue;
-    memmove(&system->roles[front + 1], &system->roles[front], (i - front) * sizeof role);
-    system->roles[front++] = role;
-  }
-  return status;
-}
-
-/* Returns true if the node itself may expand a variable that remains in PEERS. */
-static bool node_may_expand(const struct system_description *system, const struct system_role *role,
-                            const char *name) {
-  for (size_t i = 0; i < system->variables.count; i++)
-    if (strcmp(system->variables.items[i], name) == 0)
-      return true;
-  return !role->start || description_matches(role->start, "eval |envsubst|sh -c \"");
-}
-
-static int check_peer(const struct reading *reading, size_t index) {
-  const struct system_role *role = &reading->system->roles[index];
-  const int line = reading->peer_line[index + 1] ? reading->peer_line[index + 1] : reading->peer_line[0];
-  if (!strchr(role->peer, '$') && description_matches(role->peer, "HOST|[{<%]host"))
-    return REFUSE(reading, line,
-                  "peer has no variable, so it is the same for all nodes: write variables as in $HOST:$PORT");
-  struct words unknown = system_unknown_peer_variables(role);
-  int status = 0;
-  for (size_t i = 0; i < unknown.count && status == 0; i++)
-    if (!node_may_expand(reading->system, role, unknown.items[i]))
-      status = REFUSE(
-          reading, line,
-          "peer cannot use $%.60s: it has NAME, ID, HOST, PORT, PEER_PORT, EXTRA_PORT, DATA and, with roles, ROLE "
-          "and ROLE_ID. If the node expands the variable itself, list it in variables",
-          unknown.items[i]);
-  words_free(&unknown);
-  return status;
-}
-
-/* Gives each role the keys that it inherits. A description without roles gets one that has no name. */
-static int complete_roles(const struct reading *reading, struct system_description *system) {
-  if (system->role_count == 0) {
-    const bool has_count = system->external || line_of(reading, "nodes") != 0 ||
-                           reading->defaults.container.hostnames.count == 0;
-    system->roles[system->role_count++].nodes = has_count ? system->nodes : 0;
-  }
-  if (container_inherit(&reading->source, system, &reading->defaults.container) != 0)
-    return ERR_BAD_INPUT;
-  system->nodes = 0;
-  for (size_t i = 0; i < system->role_count; i++) {
-    struct system_role *role = &system->roles[i];
-    set_default(&role->start, system->start ?: role->container.image ? ENTRY_POINT_COMMAND : NULL);
-    set_default(&role->bootstrap, system->bootstrap);
-    set_default(&role->join, system->join);
-    set_default(&role->peer, system->peer);
-    set_default(&role->between, system->between);
-    system->nodes += role->nodes;
-    if (role->name && !role->start)
-      return REFUSE(reading, reading->role_line[i], "the role %s has no start command or image", role->name);
-    if (check_peer(reading, i) != 0)
-      return ERR_BAD_INPUT;
-    if (system->nodes > SYSTEM_NODES_MAX)
-      return REFUSE(reading, reading->role_line[i], "the role %s makes %d nodes; a cluster has at most %d",
-                    role->name, (int)system->nodes, SYSTEM_NODES_MAX);
-  }
-  return order_roles(reading, system) ?: container_check(&reading->source, system);
 }
 
 /* ---- Keys ---- */

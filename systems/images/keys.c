@@ -100,6 +100,7 @@ int container_take(const struct description_source *source, int line, struct sys
     *form = forms;
   while (strcmp(form->key, key) != 0)
     form++;
+  assert(form->text || form->words);
   if (form->text ? *form->text != NULL : form->words->count > 0)
     return SOURCE_REFUSE(source, line, "duplicate key %s, first given in line %d", key, *form->line);
   *form->line = line;

@@ -7,7 +7,7 @@
 
 #define FOR_EACH_MEMBER(member, leader, project)                                                             \
   FOR_EACH_SERVICE (member, project)                                                                         \
-    if (member->first == (leader))
+    if ((member)->first == (leader))
 
 static size_t size_of(struct project *project, const struct service *first) {
   size_t size = 0;

@@ -22,6 +22,7 @@ static int add_volume(struct project *project, struct service *service, const ch
 /* The path is relative to the folder, so that a repository can hold both. */
 static int add_files(struct project *project, struct service *service, const char *key, const char *source,
                      const char *target) {
+  assert(source);
   char *folder = realpath(project->request->folder, NULL), *inside = path_join(folder ?: "", "");
   size_t common = 0;
   for (size_t i = 0; inside[i] && inside[i] == source[i]; i++)

@@ -28,7 +28,8 @@ struct project {
 };
 
 #define FOR_EACH_SERVICE(each, project)                                                                      \
-  for (struct service *each = (project)->services; each < (project)->services + (project)->count; each++)
+  for (struct service * (each) = (project)->services; (each) < (project)->services + (project)->count;       \
+       (each)++)
 
 /* ---- project.c ---- */
 

@@ -25,7 +25,8 @@ def cluster():
         "db1": server(1, hostname="first", ports=[{"target": 81, "protocol": "udp"}, {"target": 80}], restart="always",
                       depends_on={"keys": {"condition": "service_completed_successfully"}}),
         "db2": server(2, networks={"default": {"aliases": ["db"], "ipv4_address": "10.1.1.2"}}, configs=[{"source": "motd"}]),
-        "gate": {"build": {"context": "/src"}, "deploy": {"replicas": 2}, "expose": ["90"], "user": "7:7", "tmpfs": ["/run:size=1m"]},
+        "gate": {"build": {"context": "/src"}, "deploy": {"replicas": 2}, "expose": ["90"], "user": "7:7",
+                 "tmpfs": ["/run:size=1m"]},
         "keys": {"image": "db:1", "volumes": [{"type": "volume", "source": "v1", "target": "/out"}], "environment": {"A": None}},
         "join": {"image": "db:1", "command": ["join"], "depends_on": {"db1": {"condition": "service_started"}}}}}
 
@@ -89,7 +90,8 @@ class ComposeTest(unittest.TestCase):
 
     def test_values_stay_text(self):
         generator = random.Random(1)
-        parts = ["$", "$$", "$HOME", "${A}", "$(exit 9)", "`exit 9`", "'", '"', "\\", "\n", "\r", " ", "#", ";", "*", "~", "é", "cmd"]
+        parts = ["$", "$$", "$HOME", "${A}", "$(exit 9)", "`exit 9`", "'", '"', "\\",
+                 "\n", "\r", " ", "#", ";", "*", "~", "é", "cmd"]
         (self.scratch / "dump.py").write_text(DUMP)
         for _ in range(40):
             words = ["".join(generator.choices(parts, k=generator.randrange(5))) for _ in range(6)]
