@@ -385,7 +385,7 @@ static void on_timer(uv_timer_t *timer) {
 static void on_closed(uv_handle_t *handle) {
   struct nemesis *nemesis = CONTAINER_OF(handle, struct nemesis, timer);
   script_free(&nemesis->schedule.script);
-  json_decref(nemesis->servers.layers.files);
+  layers_free(&nemesis->servers.layers);
   free(nemesis);
 }
 

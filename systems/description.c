@@ -89,6 +89,10 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"port"}, .syntax = VALUE_LIST, .is_recent = true},
       {{"after"}, .syntax = VALUE_LIST, .is_recent = true},
       {{"task"}, .syntax = VALUE_WORD, .is_recent = true},
+      {{"synced-start", FLAG_STRING, &reading->synced_start},
+       .syntax = VALUE_WORD,
+       .is_recent = true,
+       .choices = {"no", "yes"}},
       {{"environment", FLAG_STRING, &reading->environment, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"all", "prefixed"}},
@@ -461,6 +465,9 @@ static int check(const struct reading *reading, struct system_description *syste
                  ?: actions_check_members(&reading->source,
                                           line_of(reading, "add-member") ?: line_of(reading, "remove-member"),
                                           system);
+  /* Entry points write files such as ZooKeeper's myid without a sync, and rely on the kernel's write-back. */
+  system->syncs_start =
+      reading->synced_start ? is_word(reading->synced_start, "yes") : system_has_images(system);
   description_split(reading->needs, &system->needs);
   system->has_mounts = model_traits(text_of(system->model))->kind == OBJECT_DIRECTORY;
   system->file_system = system->ours || strcmp(system->model, "fs") == 0;
@@ -482,7 +489,8 @@ static int read_text(const char *path, const char *text, struct system_descripti
     status = check(&reading, system);
   char *const texts[] = {reading.disk,         reading.questions,        reading.processes, reading.variables,
                          reading.tmp,          reading.environment,      reading.needs,     reading.external,
-                         reading.client_roles, reading.shared_directory, reading.access,    reading.clock};
+                         reading.client_roles, reading.shared_directory, reading.access,    reading.clock,
+                         reading.synced_start};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   container_free(&reading.defaults.container);

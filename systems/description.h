@@ -140,7 +140,8 @@ struct system_description {
   /* If true, a new file name is durable only after its directory is synced. If false, any sync makes it
    * durable. */
   bool posix_names;
-  int engine_line; /* the line of a start command that seems to run `docker run` or the like, or 0 */
+  bool syncs_start; /* every run has --synced-start */
+  int engine_line;  /* the line of a start command that seems to run `docker run` or the like, or 0 */
 };
 
 /* Returns true if `name` is a system in the working directory that takes precedence over a shipped one. */

@@ -220,6 +220,7 @@ static int choose_faults(struct settings *s, struct error *error) {
     return ERR_BAD_INPUT;
   if (s->inject && !s->nemesis && !s->schedule)
     s->nemesis = "command";
+  s->synced_start |= system->syncs_start;
   s->nemesis_given = s->nemesis != NULL;
   s->fault_duration_given = s->fault_duration_ns != 0;
   if (!s->nemesis && !s->schedule && cluster_settings_check_faults(system, error) != 0)

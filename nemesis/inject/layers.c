@@ -1,18 +1,57 @@
 #include "nemesis/inject/layers.h"
 
+#include <fcntl.h>
 #include <fts.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/process/node_links.h"
 #include "nemesis/cluster/port.h"
 
 #define FILES_MAX 200
 
+/* ---- The files of a node ---- */
+
 static int64_t nanoseconds_of(struct timespec time) {
   return time.tv_sec * NS_PER_S + time.tv_nsec;
 }
+
+static FTS *open_changes(const struct cluster_node *node) {
+  char path[64];
+  snprintf(path, sizeof path, NODE_LAYERS_LINK "/%s/" NODE_CHANGES, node->name);
+  return fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+}
+
+/* Closes the tree at its end. It skips the counters of a JVM and the compiled modules of Python. */
+static const FTSENT *next_file(FTS *tree) {
+  for (const FTSENT *entry; tree && (entry = fts_read(tree));)
+    if (entry->fts_info == FTS_F && entry->fts_statp->st_size > 0 &&
+        !strstr(entry->fts_path, "/hsperfdata_") && !strstr(entry->fts_path, "/__pycache__/"))
+      return entry;
+  if (tree)
+    fts_close(tree);
+  return NULL;
+}
+
+/* Skips holes and pages of zeros, so a large preallocated file costs little, and reading it does not change
+ * it. */
+static json_int_t hash_of(const FTSENT *file) {
+  static const char zeros[4096];
+  char page[sizeof zeros];
+  uint64_t hash = 0;
+  const int fd = open(file->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  ssize_t size;
+  for (off_t at = 0; (at = lseek(fd, at, SEEK_DATA)) >= 0 && (size = pread(fd, page, sizeof page, at)) > 0;
+       at += size)
+    if (memcmp(page, zeros, (size_t)size) != 0)
+      hash = checksum_fold(hash + (uint64_t)at, page, (size_t)size);
+  close(fd);
+  return (json_int_t)hash;
+}
+
+/* ---- Changes ---- */
 
 void layers_note_load(struct layers *layers, const struct cluster *cluster) {
   for (size_t i = 0; i < cluster->size && system_has_images(cluster->system); i++) {
@@ -27,12 +66,12 @@ void layers_note_load(struct layers *layers, const struct cluster *cluster) {
     clock_gettime(CLOCK_REALTIME, &now);
     layers->of[i].started_ns = node->started_ns;
     layers->of[i].since_ns = nanoseconds_of(now);
+    json_decref(layers->of[i].hashes);
+    layers->of[i].hashes = json_object();
+    FTS *tree = open_changes(node);
+    for (const FTSENT *file; (file = next_file(tree));)
+      json_object_set_new_nocheck(layers->of[i].hashes, file->fts_path, json_integer(hash_of(file)));
   }
-}
-
-/* A JVM keeps its counters in such a file, and Python its compiled modules. */
-static bool belongs_to_runtime(const char *path) {
-  return strstr(path, "/hsperfdata_") || strstr(path, "/__pycache__/");
 }
 
 static void add_file(struct layers *layers, const char *path, int64_t size) {
@@ -45,17 +84,19 @@ static void add_file(struct layers *layers, const char *path, int64_t size) {
 void layers_inspect(struct layers *layers, const struct cluster *cluster, size_t node) {
   if (layers->of[node].since_ns == 0 || layers->of[node].started_ns != cluster->nodes[node].started_ns)
     return;
-  char changes[64];
-  const int size =
-      snprintf(changes, sizeof changes, NODE_LAYERS_LINK "/%s/" NODE_CHANGES, cluster->nodes[node].name);
-  FTS *tree = fts_open((char *[]){changes, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-  for (const FTSENT *entry; tree && (entry = fts_read(tree));) {
-    if (entry->fts_info != FTS_F || entry->fts_statp->st_size == 0 || belongs_to_runtime(entry->fts_path) ||
-        nanoseconds_of(entry->fts_statp->st_mtim) <= layers->of[node].since_ns)
-      continue;
-    assert(entry->fts_level > 1);
-    add_file(layers, strchr(entry->fts_path + size + 1, '/'), entry->fts_statp->st_size);
+  FTS *tree = open_changes(&cluster->nodes[node]);
+  for (const FTSENT *file; (file = next_file(tree));) {
+    const json_t *before = json_object_get(layers->of[node].hashes, file->fts_path);
+    assert(file->fts_level > 1);
+    if (!before || nanoseconds_of(file->fts_statp->st_mtim) > layers->of[node].since_ns ||
+        json_integer_value(before) != hash_of(file))
+      add_file(layers, strchr(strstr(file->fts_path, NODE_CHANGES "/") + sizeof NODE_CHANGES, '/'),
+               file->fts_statp->st_size);
   }
-  if (tree)
-    fts_close(tree);
+}
+
+void layers_free(struct layers *layers) {
+  for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
+    json_decref(layers->of[i].hashes);
+  json_decref(layers->files);
 }

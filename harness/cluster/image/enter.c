@@ -16,6 +16,7 @@
 #include "harness/cluster/image/user.h"
 #include "harness/common/commands.h"
 #include "harness/common/document.h"
+#include "nemesis/nemesis.h"
 
 #define PREFIX "ASSAY_"
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -103,8 +104,9 @@ static void append_alias(struct bytes *script, const char *name, struct bytes *w
 }
 
 /* Returns the variables of the shell. The script exports those for the loader, which must not affect the
- * host's shell. A shell drops names such as a.b, so the entry point gets those from env. */
-static struct words pass_variables(json_t *environment, const json_t *config, struct bytes *script) {
+ * host's shell. A shell drops names such as a.b, so `exec` passes those through `env`. */
+static struct words pass_variables(json_t *environment, const json_t *config, const char *env,
+                                   struct bytes *script) {
   struct words entries = {0};
   struct bytes odd = {0};
   const char *name;
@@ -113,7 +115,6 @@ static struct words pass_variables(json_t *environment, const json_t *config, st
     struct bytes entry = {0};
     bytes_append_format(&entry, "%s=%s", name, json_string_value(value));
     if (name[strspn(name, NAME_CHARACTERS)] != '\0') {
-      bytes_append_format(&odd, "%s", odd.size == 0 ? "env " : "");
       append_word(&odd, (const char *)entry.data);
     } else if (strncmp(name, "LD_", 3) == 0) {
       bytes_append_format(script, "export ");
@@ -124,8 +125,14 @@ static struct words pass_variables(json_t *environment, const json_t *config, st
     }
     bytes_free(&entry);
   }
-  append_alias(script, "entrypoint", &odd, json_object_get(config, "Entrypoint"));
-  append_alias(script, "cmd", &odd, json_object_get(config, "Cmd"));
+  struct bytes words = {0};
+  bytes_append_format(&words, "exec %s ", odd.size > 0 ? env : "");
+  bytes_append(&words, odd.data, odd.size);
+  append_alias(script, "exec", &words, NULL);
+  append_alias(script, "entrypoint", &words, json_object_get(config, "Entrypoint"));
+  append_alias(script, "cmd", &words, json_object_get(config, "Cmd"));
+  bytes_append_format(script, "alias env='%s'\n", env);
+  bytes_free(&words);
   bytes_free(&odd);
   return entries;
 }
@@ -142,15 +149,16 @@ static int execute(const struct entering *entering, struct root *root, const cha
     return error_set(error, ERR_BAD_INPUT, "the description has changed since the cluster started");
   if (root_mount(root, error) != 0)
     return ERR_IO;
+  char *own_env = root_find(root, "/usr/bin/env");
+  const char *env = own_env ? "/usr/bin/env" : ROOT_LOADER " --library-path " ROOT_LIBRARIES " " ROOT_ENV;
+  free(own_env);
   json_t *environment = environment_of(entering, root, &script);
   int status = image_user_find(root, document_string(environment, "PATH", ""), &user, error)
                    ?: image_user_become(&user, error);
   if (status == 0 && !json_object_get(environment, "HOME"))
     set(environment, "HOME", strlen("HOME"), user.home);
-  struct words entries = pass_variables(environment, root->config, &script);
-  bytes_append_format(&script, "command -v env >/dev/null || alias env='" ROOT_LOADER
-                               " --library-path " ROOT_LIBRARIES " " ROOT_ENV "'; ");
-  bytes_append_format(&script, "alias exec='exec '\n%s", command);
+  struct words entries = pass_variables(environment, root->config, env, &script);
+  bytes_append_format(&script, "%s", command);
   const char *directory = document_string(root->config, "WorkingDir", "");
   if (status == 0 && (chroot(root->path) != 0 || chdir("/") != 0 ||
                       (*directory && (directory_make(directory, NULL) != 0 || chdir(directory) != 0))))
@@ -195,47 +203,57 @@ static void await_role(const struct system_role *role, bool is_own) {
   free(name);
 }
 
-static void await_groups(const struct entering *entering, const struct system_role *group);
+static int await_groups(const struct entering *entering, const struct system_role *group,
+                        struct error *error);
 
-static bool try_task(const struct entering *entering, const struct system_role *task, const char *name) {
+static int run_task(const struct entering *entering, const struct system_role *task, const char *name,
+                    struct error *error) {
+  fprintf(stderr, "assay: running the task %s\n", task->name);
   const pid_t pid = spawn_fork(SIGKILL);
   if (pid == 0) {
     struct root root = {entering->system, task, name, task->name,
                         system_image_digest(entering->system, task, false)};
-    struct error error = {0};
-    execute(entering, &root, task->start, &error);
-    fprintf(stderr, "assay: %s\n", error.message);
+    execute(entering, &root, task->start, error);
+    fprintf(stderr, "assay: %s\n", error->message);
     _exit(EXIT_HARNESS);
   }
-  int wait_status = -1;
-  return pid > 0 && TEMP_FAILURE_RETRY(waitpid(pid, &wait_status, 0)) == pid && wait_status == 0;
+  int wait_status = 0;
+  char how[64];
+  if (pid < 0 || TEMP_FAILURE_RETRY(waitpid(pid, &wait_status, 0)) != pid)
+    return error_set_errno(error, ERR_IO, "cannot run the task %s", task->name);
+  process_describe_end(wait_status, how, sizeof how);
+  return wait_status == 0 ? 0 : error_set(error, ERR_IO, "the task %s has failed (%s)", task->name, how);
 }
 
-/* Repeats a task until it has succeeded in this cluster. The deadline of the cluster's start ends the
- * attempts. */
-static void complete_task(const struct entering *entering, const struct system_role *task) {
+/* Runs a task unless it has succeeded in this cluster, which a file that is not empty records. */
+static int complete_task(const struct entering *entering, const struct system_role *task,
+                         struct error *error) {
   char name[64], path[128];
   snprintf(name, sizeof name, "task-%s", task->name);
   snprintf(path, sizeof path, NODE_LAYERS_LINK "/%s.done", name);
-  await_groups(entering, task);
   const int done = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-  flock(done, LOCK_EX);
-  while (lseek(done, 0, SEEK_END) <= 0 && !(try_task(entering, task, name) && ftruncate(done, 1) == 0)) {
-    fprintf(stderr, "assay: the task %s has failed, and is repeated\n", task->name);
-    sleep(1);
-  }
+  int status = flock(done, LOCK_EX) == 0 ? 0 : error_set_errno(error, ERR_IO, "cannot lock %s", path);
+  if (status == 0 && lseek(done, 0, SEEK_END) == 0)
+    status = await_groups(entering, task, error) ?: run_task(entering, task, name, error);
+  if (status == 0 && ftruncate(done, 1) != 0)
+    status = error_set_errno(error, ERR_IO, "cannot write %s", path);
   close(done);
+  return status;
 }
 
-static void await_groups(const struct entering *entering, const struct system_role *group) {
-  for (size_t i = 0; i < group->container.after.count; i++) {
+/* A node that restarts waits for no role, because a fault may be holding that one down. */
+static int await_groups(const struct entering *entering, const struct system_role *group,
+                        struct error *error) {
+  int status = 0;
+  for (size_t i = 0; i < group->container.after.count && status == 0; i++) {
     const struct system_role *other = system_find_group(entering->system, group->container.after.items[i]);
     assert(other);
-    if (other->nodes > 0)
+    if (other->nodes == 0)
+      status = complete_task(entering, other, error);
+    else if (entering->is_first || group->nodes == 0)
       await_role(other, other == group);
-    else
-      complete_task(entering, other);
   }
+  return status;
 }
 
 /* ---- The command ---- */
@@ -248,21 +266,21 @@ static int enter(void *context, struct error *error) {
     return ERR_BAD_INPUT;
   const struct system_description *system = entering->system;
   if (!entering->command) {
-    for (const struct system_role *task = system->tasks; task < system->tasks + system->task_count; task++)
-      if (system_setup_runs(system, task))
-        complete_task(entering, task);
+    int status = 0;
+    for (size_t i = 0; i < system->task_count && status == 0; i++)
+      if (system_setup_runs(system, &system->tasks[i]))
+        status = complete_task(entering, &system->tasks[i], error);
     system_free(entering->system);
-    return 0;
+    return status;
   }
   const struct system_role *role =
       &system->roles[(size_t)entering->role < system->role_count ? entering->role : 0];
   char host[HOST_NAME_MAX + 1] = "";
   gethostname(host, sizeof host - 1);
-  if (entering->is_first)
-    await_groups(entering, role);
   struct root root = {system, role, getenv(PREFIX "NAME") ?: host, host,
                       system_image_digest(system, role, entering->old.count > 0)};
-  execute(entering, &root, entering->command, error);
+  if (await_groups(entering, role, error) == 0)
+    execute(entering, &root, entering->command, error);
   fprintf(stderr, "assay: %s\n", error->message);
   _exit(EXIT_HARNESS);
 }
@@ -271,7 +289,7 @@ int image_enter_command(int argc, char **argv) {
   struct entering entering = {0};
   const struct flag flags[] = {
       {"role", FLAG_INT, &entering.role, "N", "index of the node's role", 0, SYSTEM_NODES_MAX - 1},
-      {"first", FLAG_BOOL, &entering.is_first, NULL, "wait for what the key 'after' names", 0, 0},
+      {"first", FLAG_BOOL, &entering.is_first, NULL, "wait for the roles that the key 'after' names", 0, 0},
       {"old", FLAG_LIST, &entering.old, "NAME", "a variable that selects the old build", 0, 0}};
   return command_run(
       &(struct command_frame){.program = "assay system enter",

@@ -141,9 +141,11 @@ static int mount_data(const struct root *root, const struct system_volume *volum
   const char *parent = root->group->nodes > 0 ? getenv("ASSAY_DATA") : TASK_VOLUMES;
   char unfinished[64];
   snprintf(unfinished, sizeof unfinished, ".new-%s", root->name);
-  char *name = xstrdup(volume->source ?: volume->target + 1);
+  struct bytes folder = {0};
+  bytes_append_format(&folder, "%s%s", volume->source ?: volume->target + 1, volume->source ? ".named" : "");
+  char *name = (char *)folder.data;
   for (char *slash; (slash = strchr(name, '/'));)
-    *slash = '-';
+    *slash = '+';
   char *path = path_join(parent, name), *partial = path_join(parent, unfinished),
        *seed = path_join(TASK_VOLUMES, name),
        *initial = volume->source && file_exists(seed) ? xstrdup(seed)

@@ -8,7 +8,8 @@ cd "$scratch" && mkdir toy || exit 1
 export XDG_CACHE_HOME="$scratch/a cache, with: marks" JAVA_HOME=/of/the/host
 
 library=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
-add_files tree /usr/bin/python3 "$library"/{*.py,collections,encodings,json,re,urllib,importlib}
+# shellcheck disable=SC2046 # The module may be built in.
+add_files tree /usr/bin/python3 "$library"/{*.py,collections,encodings,json,re,urllib,importlib} $(/usr/bin/python3 -c 'import mmap; print(getattr(mmap, "__file__", ""))')
 mkdir -p tree/etc tree/data tree/var
 ln -s /data tree/var/link # It must resolve inside the image.
 echo 'from the image' >tree/data/first
@@ -16,7 +17,8 @@ echo 'toy:x:70:71::/home/toy:/none' >tree/etc/passwd
 cp "$here/cluster/image/test/entry.py" "$here/judge/verdict/test/felt/toy.py" tree
 cp tree/toy.py toy
 make_image one tree --config.entrypoint=/usr/bin/python3 --config.entrypoint=/entry.py --config.cmd=/toy.py --config.cmd=serve \
-  --config.cmd=/data/db --config.volume=/data --config.workingdir=/work --config.user=toy --config.env=ID=image
+  --config.cmd=/data/db --config.volume=/data --config.workingdir=/work --config.user=toy --config.env=ID=image \
+  --config.env=node.name=image --config.env=a.b=image
 umoci config --image oci:one --tag two --config.env=VERSION=2
 umoci config --image oci:one --tag forgetful --config.cmd=/toy.py --config.cmd=serve --config.cmd=/data/other
 
@@ -48,7 +50,7 @@ expect 0 '1 disk fault' under disk-power-loss-all --strict
 result ".versions.system == $(jq '.manifests[] | select(.annotations[] == "one").digest' oci/index.json)" test.json
 result 'has("outside_volumes") | not'
 seen n1 '.uid == 70 and .gid == 71 and .directory == "/work" and .files["/data/first"] == "from the image\n"'
-seen n1 '.env | .HOME == "/home/toy" and .ID == "1" and .JAVA_HOME == null and .DATA == "/.assay/data"'
+seen n1 '.env | .HOME == "/home/toy" and .ID == "1" and .JAVA_HOME == null and .DATA == "/.assay/data" and .["a.b"] == "image"'
 if "$assay" doctor | grep -qE 'clock-tracer +ok'; then
   expect 0 '1 clock fault' under clock-jump-forward
 fi
@@ -56,6 +58,14 @@ describe 'nodes 1' 'start exec entrypoint /toy.py serve /work/db'
 expect 2 'disk faults missed them: /work/db.*missed-files' under disk-power-loss-all
 expect 0 'outside the volumes.*/work/db' under kill-all --strict # The layer survives a restart.
 expect 0 'outside-volumes' "$assay" judge "$store/latest"
+describe 'nodes 1' 'variables MAPPED' 'volume data:/wal'
+MAPPED=/table expect 2 'missed them: /table \(1' under disk-power-loss-all --strict
+MAPPED=/wal/first expect 0 '' under kill-all --strict
+seen n1 '.files["/data/first"] == "from the image\n"'
+describe 'nodes 1' 'synced-start no'
+expect 1 'cannot restart' under disk-power-loss-all --live-within 1s
+describe 'role db' 'after first' 'task first' 'start exit 7'
+expect 3 'the task first has failed \(exit status 7\)' run
 
 # ---- Other images ----
 describe 'nodes 1'

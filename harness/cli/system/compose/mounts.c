@@ -41,14 +41,16 @@ static int add_files(struct project *project, struct service *service, const cha
   return status;
 }
 
-/* Returns true if another task, or another server, may write to the same source. */
+/* Returns true if another task, or another server, may write to the same source. A task has ended before
+ * those that wait for it. */
 static bool has_writer(struct project *project, const struct service *service, const char *source,
                        bool is_task) {
   FOR_EACH_SERVICE (other, project) {
     const json_t *volume;
     size_t i;
     json_array_foreach(json_object_get(other->keys, "volumes"), i, volume) {
-      if (other != service && other->is_task == is_task && document_is(volume, "source", source) &&
+      if (other != service && !(service->is_task && service_awaits(other, service->name)) &&
+          other->is_task == is_task && document_is(volume, "source", source) &&
           !document_boolean(volume, "read_only", false))
         return true;
     }
@@ -56,10 +58,13 @@ static bool has_writer(struct project *project, const struct service *service, c
   return false;
 }
 
+/* A file such as .gitkeep does not count. */
 static bool has_entries(const char *path) {
   DIR *directory = opendir(path);
   int status = 0;
-  const bool has = directory && directory_next(directory, path, &status, NULL);
+  bool has = false;
+  for (const char *name; directory && !has && (name = directory_next(directory, path, &status, NULL));)
+    has = name[0] != '.' && strcmp(name, "README.md") != 0;
   if (directory)
     closedir(directory);
   return has;
@@ -97,6 +102,8 @@ static int take_volume(struct project *project, struct service *service, const j
   const bool is_bind = document_is(volume, "type", "bind");
   const bool is_written =
       !document_boolean(volume, "read_only", false) || has_writer(project, service, source, true);
+  if (json_object_size(json_object_get(volume, "volume")) > 0)
+    project_omit(project, service->name, "volumes: subpath and nocopy");
   if (document_is(volume, "type", "tmpfs"))
     return add_volume(project, service, "volumes", "tmpfs", target);
   if (is_bind && description_matches(source, "^/(dev|proc|sys|run|var/run)(/|$)|^/$")) {

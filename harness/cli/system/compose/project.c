@@ -237,7 +237,21 @@ static void append_script_start(struct bytes *out, const json_t *keys, const cha
     bytes_append_format(out, " %.*s", (int)strcspn(last, " \n"), last);
 }
 
-/* Faults count majorities in each role, so the replicas of one server must share a role. */
+static bool mentions(const json_t *keys, const char *name) {
+  bool found = false;
+  for (const char *const *key = (const char *const[]){"entrypoint", "command", "environment", NULL}; *key;
+       key++) {
+    char *text = json_dumps(json_object_get(keys, *key), 0);
+    const size_t size = strlen(name);
+    for (const char *at = text; at && size > 0 && (at = strstr(at + 1, name));)
+      found |= !isalnum((unsigned char)at[-1]) && !isalnum((unsigned char)at[size]);
+    free(text);
+  }
+  return found;
+}
+
+/* Faults count majorities in each role, so the replicas of one server must share a role. Unrelated servers
+ * must not, because their clients would see different data. */
 static bool are_replicas(const char *name, const json_t *keys, const char *other_name,
                          const json_t *other_keys) {
   const bool has_numbers = strpbrk(name, "0123456789") && strpbrk(other_name, "0123456789");
@@ -259,7 +273,7 @@ static bool are_replicas(const char *name, const json_t *keys, const char *other
   bytes_free(&kinds[0]);
   bytes_free(&kinds[1]);
   return are_alike &&
-         (has_numbers || port_of(keys) == port_of(other_keys) || port_of(keys) * port_of(other_keys) == 0);
+         (has_numbers || keys == other_keys || mentions(keys, other_name) || mentions(other_keys, name));
 }
 
 static int64_t replicas_of(const json_t *keys) {
@@ -339,6 +353,22 @@ static int add_service(struct project *project, const char *name, json_t *keys) 
   return 0;
 }
 
+/* Returns the first waiting service, or before it what it depends on, so that the nodes of a role can start
+ * in order. */
+static const char *next_to_start(json_t *services, json_t *waiting) {
+  const char *name = json_object_iter_key(json_object_iter(waiting)), *other;
+  json_t *condition;
+  for (size_t steps = 0; steps < json_object_size(waiting); steps++) /* The limit ends a cycle. */
+    json_object_foreach(json_object_get(json_object_get(waiting, name), "depends_on"), other, condition) {
+      if (json_object_get(waiting, other)) {
+        name = other;
+        break;
+      }
+    }
+  /* The key in `services` outlives the one in `waiting`. */
+  return name ? json_object_iter_key(json_object_iter_at(services, name)) : NULL;
+}
+
 int project_read(struct project *project) {
   project->omissions = json_object();
   int status = load(project);
@@ -349,15 +379,21 @@ int project_read(struct project *project) {
       status = error_set(project->error, ERR_BAD_INPUT, "--services: %s has no service '%.60s'",
                          project->request->file, shown(selected.items[i]));
   const char *name;
+  json_t *waiting = json_object();
   json_object_foreach(services, name, keys) {
     bool is_selected = selected.count == 0;
     for (size_t i = 0; i < selected.count; i++)
       is_selected |= strcmp(selected.items[i], name) == 0;
-    if (!is_selected)
+    if (is_selected)
+      json_object_set(waiting, name, keys);
+    else
       project_omit(project, shown(name), "services that --services does not name");
-    else if (status == 0)
-      status = add_service(project, name, keys);
   }
+  while (status == 0 && (name = next_to_start(services, waiting))) {
+    status = add_service(project, name, json_object_get(services, name));
+    json_object_del(waiting, name);
+  }
+  json_decref(waiting);
   FOR_EACH_SERVICE (service, project)
     if (status == 0 && service->first == service)
       name_group(project, service);

@@ -68,13 +68,21 @@ class ComposeTest(unittest.TestCase):
     def test_tells_configuration_from_data(self):
         for folder in "conf", "old", "empty":
             (self.scratch / folder).mkdir()
-        for file in "conf/a", "old/a", "a.conf":
+        for file in "conf/a", "old/a", "empty/.gitkeep", "a.conf":
             (self.scratch / file).touch()
         mounts = {"conf": "/etc/db", "old": "/data", "empty": "/e", "a.conf": "/a.conf", "new": "/n", "lost.key": "/k"}
         volumes = [{"type": "bind", "source": str(self.scratch / name), "target": target} for name, target in mounts.items()]
         self.convert({"services": {"db": server(1, volumes=volumes)}})
         self.assertEqual([line.split()[1] for line in self.lines() if line.startswith("volume")],
                          ["../conf:/etc/db", "/data", "/e", "../a.conf:/a.conf", "/n", "../lost.key:/k"])
+
+    def test_groups_only_related_servers_in_the_order_of_their_start(self):
+        waits = {"image": "db:1", "expose": ["80"], "depends_on": {"main": {"condition": "service_healthy"}}}
+        for environment, hostnames in ({}, ["main", "copy"]), ({"SOURCE": "main:80"}, ["main copy"]):
+            self.convert({"services": {"copy": {**waits, "environment": environment},
+                                       "main": {"image": "db:1", "expose": ["80"]}}})
+            self.assertEqual([line.split(" ", 1)[1] for line in self.lines() if line.startswith("hostnames")], hostnames)
+            self.assertEqual(sum(line.startswith("after") for line in self.lines()), 1)
 
     def test_refusals_name_the_key(self):
         for key, value in (("network_mode", "host"), ("volumes_from", ["db2"]), ("command", "serve --id 1"), ("image", "a b"),
