@@ -183,6 +183,8 @@ static int finish(const struct settings *settings, const struct run_evidence *re
     settings->observer->on_result(settings->observer->context, result, out);
   if (settings->json)
     document_print(result);
+  else
+    json_decref(result);
   return exit_code;
 }
 

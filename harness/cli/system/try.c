@@ -651,7 +651,7 @@ int try_system_command(int argc, char **argv) {
   struct trial trial = {.settings = {CLUSTER_SETTINGS_DEFAULTS}, .crashed = -1};
   const struct flag flags[] = {{"nodes", FLAG_INT, &trial.settings.nodes, "N",
                                 "number of nodes (default: set by the system)", 1, CLUSTER_NODES_MAX}};
-  return command_run(
+  const int exit_code = command_run(
       &(struct command_frame){
           .program = "assay system try",
           .examples = system_try_examples,
@@ -665,4 +665,6 @@ int try_system_command(int argc, char **argv) {
           .run = try_system,
           .context = &trial},
       argc, argv);
+  system_free((struct system_description *)trial.settings.system);
+  return exit_code;
 }

@@ -5,7 +5,7 @@ here=$(realpath "$(dirname "$0")/../..")
 source "$here/cluster/image/test/lib.sh"
 setup_list=images needs namespaces fuse skopeo umoci
 cd "$scratch" && mkdir toy || exit 1
-export XDG_CACHE_HOME="$scratch/a cache, with: marks" JAVA_HOME=/of/the/host
+export XDG_CACHE_HOME="$scratch/a cache, with: marks" JAVA_HOME=/of/the/host TMPDIR=$scratch
 
 library=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
 # shellcheck disable=SC2046 # The module may be built in.
