@@ -2,6 +2,9 @@
 
 #include <arpa/inet.h>
 #include <dirent.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -51,15 +54,47 @@ static void read_table(const char *table, const struct cluster *cluster, int por
     fclose(file);
 }
 
-static struct listeners listeners_of(const struct cluster_node *node, int port) {
+/* Adds the listeners on `port`, or all if that is 0. Returns false if the kernel lacks sock_diag. A read of
+ * /proc walks all connections of the machine instead, which can hold the nemesis up for seconds on a busy
+ * one. */
+static bool query_listeners(uint8_t family, int port, struct listeners *found) {
+  const struct {
+    struct nlmsghdr header;
+    struct inet_diag_req_v2 body;
+  } request = {
+      {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP},
+      {family, IPPROTO_TCP, .idiag_states = 1 << TCP_LISTEN, .id.idiag_sport = htons((uint16_t)port)}};
+  const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  if (fd < 0)
+    return false;
+  struct nlmsghdr buffer[512];
+  bool is_over = send(fd, &request, sizeof request, 0) != sizeof request, is_complete = false;
+  for (ssize_t size; !is_over && (size = TEMP_FAILURE_RETRY(recv(fd, buffer, sizeof buffer, 0))) > 0;)
+    for (const struct nlmsghdr *message = buffer; !is_over && NLMSG_OK(message, size);
+         message = NLMSG_NEXT(message, size)) {
+      const struct inet_diag_msg *listener = NLMSG_DATA(message);
+      is_over = message->nlmsg_type != SOCK_DIAG_BY_FAMILY;
+      is_complete = message->nlmsg_type == NLMSG_DONE && *(const int *)NLMSG_DATA(message) == 0;
+      if (!is_over && (port == 0 || port == ntohs(listener->id.idiag_sport)) && found->count < LISTENERS_MAX)
+        found->items[found->count++] =
+            (struct listener){ntohs(listener->id.idiag_sport), listener->idiag_inode};
+    }
+  close(fd);
+  return is_complete;
+}
+
+static struct listeners listeners_of(const struct cluster_node *node, int port, bool counts_clients) {
   assert(node->cluster->local);
   struct listeners found = {0};
   const int home = node->network >= 0 ? network_open_own(NULL) : -1;
   if (home >= 0)
     network_enter(node->network);
-  read_table("/proc/thread-self/net/tcp", node->cluster, port, &found);
-  if (port == 0 || found.count == 0)
-    read_table("/proc/thread-self/net/tcp6", node->cluster, port, &found);
+  if (counts_clients || !query_listeners(AF_INET, port, &found) || !query_listeners(AF_INET6, port, &found)) {
+    found.count = 0;
+    read_table("/proc/thread-self/net/tcp", node->cluster, port, &found);
+    if (port == 0 || found.count == 0)
+      read_table("/proc/thread-self/net/tcp6", node->cluster, port, &found);
+  }
   if (home >= 0) {
     network_enter(home);
     close(home);
@@ -69,13 +104,13 @@ static struct listeners listeners_of(const struct cluster_node *node, int port) 
 
 ino_t port_listener(const struct cluster_node *node, int port) {
   assert(port > 0 || node->network >= 0);
-  return listeners_of(node, port).items[0].inode;
+  return listeners_of(node, port, false).items[0].inode;
 }
 
 int port_of_clients(const struct cluster_node *node) {
   if (node->network < 0)
     return 0;
-  const struct listeners found = listeners_of(node, 0);
+  const struct listeners found = listeners_of(node, 0, true);
   struct listener busiest = {0};
   for (size_t i = 0; i < found.count; i++)
     if (found.items[i].clients > busiest.clients)
@@ -132,6 +167,6 @@ pid_t port_holder(const struct cluster_node *node, ino_t listener) {
 }
 
 pid_t port_find_server(const struct cluster_node *node, int port, bool (*test)(pid_t pid)) {
-  const struct listeners sockets = listeners_of(node, port);
+  const struct listeners sockets = listeners_of(node, port, false);
   return find_holder(node, &sockets, test);
 }
