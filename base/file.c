@@ -242,6 +242,22 @@ unsigned long directory_next_number(DIR *directory) {
   return number;
 }
 
+bool file_is_directory(const char *path) {
+  struct stat info;
+  return stat(path, &info) == 0 && S_ISDIR(info.st_mode);
+}
+
+int file_write_setting(const char *path, const char *text) {
+  const int fd = open(path, O_WRONLY | O_CLOEXEC);
+  if (fd < 0)
+    return -1;
+  const ssize_t written = write(fd, text, strlen(text));
+  const int kept = errno;
+  close(fd);
+  errno = kept;
+  return written == (ssize_t)strlen(text) ? 0 : -1;
+}
+
 bool file_exists(const char *path) {
   return access(path, F_OK) == 0;
 }

@@ -52,6 +52,10 @@ const char *directory_next(DIR *directory, const char *path, int *status, struct
 unsigned long directory_next_number(DIR *directory);
 
 bool file_exists(const char *path);
+bool file_is_directory(const char *path); /* Follows symbolic links. */
+
+/* Writes a setting to a file of the kernel, with one write(2). Returns 0, or -1 with errno set. */
+int file_write_setting(const char *path, const char *text);
 
 /* Creates or truncates a file for writing. Returns a descriptor, or -1 with errno set. "-" and "/dev/stdout"
  * duplicate standard output, because reopening it would truncate a file that the shell opened for

@@ -48,6 +48,10 @@ int sandbox_join(pid_t pid, struct error *error);
 /* Returns 0 if sandboxes work on this machine, or ERR_UNSUPPORTED with the reason and the fix. */
 int sandbox_supported(struct error *error);
 
+/* Maps the caller's ids, and no others, into the user namespace that it has just entered. A process may do
+ * that without a setuid helper. Returns 0, or -1 with errno set. */
+int sandbox_map_user(uid_t inside_uid, gid_t inside_gid, uid_t outside_uid, gid_t outside_gid);
+
 /* Returns 0 if a sandbox can abort its FUSE connections, or ERR_UNSUPPORTED with the reason and the fix. */
 int sandbox_can_abort_fuse(struct error *error);
 

@@ -202,7 +202,7 @@ static void add_entering(struct words *words, const struct system_start *start, 
   words_add(words, "--role=%zu", role);
   if (start->first_start && !start->joins)
     words_add(words, "--first");
-  for (const char *const *old = start->variables[1]; start->old_build && *old; old++)
+  for (const char *const *old = start->variables[1]; old && *old; old++)
     words_add(words, "--old=%.*s", (int)strcspn(*old, "="), *old);
   words_add_all(words, (const char *const[]){"--", start->system->directory, command, NULL});
   free(programs);

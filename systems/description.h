@@ -23,9 +23,9 @@ struct system_action {
 /* A path in an image whose content comes from elsewhere. */
 struct system_volume {
   enum { VOLUME_UNNAMED, VOLUME_NAMED, VOLUME_MEMORY, VOLUME_FILES } kind;
-  char *source; /* the name of a named volume, or the absolute path of the files; otherwise NULL */
+  char *source; /* the name of a named volume, or the absolute path of the files; NULL if unnamed */
   char *target;
-  char *host; /* the only node that has it, by one of its names, or NULL */
+  char *host; /* the host name of the only node that has it, or NULL */
   int line;
 };
 
@@ -258,14 +258,15 @@ struct system_start {
   size_t self;            /* index of the node to start */
   bool joins;             /* the node joins a running cluster, using `join` */
   bool first_start;       /* the node has never run: `bootstrap` applies */
-  bool old_build;         /* the last list of `variables` selects the old build */
   /* If `command` is set, it runs instead of the node. It and `join` also get PRIMARY, MEMBERS and NODES. */
   const char *command;
   size_t primary;
-  unsigned members;                /* bit i is set if nodes[i] is a member */
-  const char *run;                 /* the value of RUN */
-  const char *shared;              /* the value of SHARED, or NULL */
-  const char *const *variables[2]; /* Extra lists of "NAME=value"; later entries win. Each may be NULL. */
+  unsigned members;   /* bit i is set if nodes[i] is a member */
+  const char *run;    /* the value of RUN */
+  const char *shared; /* the value of SHARED, or NULL */
+  /* Extra lists of "NAME=value"; later entries win. Each may be NULL, and the second selects the old build.
+   */
+  const char *const *variables[2];
 };
 
 /* system_node_command() returns the command line that runs a node. Words appended to it become "$@" in the

@@ -98,10 +98,8 @@ static int order_roles(const struct reading *reading, struct system_description 
 /* Returns true if the node itself may expand a variable that remains in PEERS. */
 static bool node_may_expand(const struct system_description *system, const struct system_role *role,
                             const char *name) {
-  for (size_t i = 0; i < system->variables.count; i++)
-    if (strcmp(system->variables.items[i], name) == 0)
-      return true;
-  return !role->start || description_matches(role->start, "eval |envsubst|sh -c \"");
+  return words_have(&system->variables, name) || !role->start ||
+         description_matches(role->start, "eval |envsubst|sh -c \"");
 }
 
 static int check_peer(const struct reading *reading, size_t index) {

@@ -22,6 +22,13 @@ void words_add_all(struct words *words, const char *const *more) {
     words_add(words, "%s", *more);
 }
 
+bool words_have(const struct words *words, const char *word) {
+  for (size_t i = 0; i < words->count; i++)
+    if (strcmp(words->items[i], word) == 0)
+      return true;
+  return false;
+}
+
 void words_free(struct words *words) {
   for (size_t i = 0; i < words->count; i++)
     free(words->items[i]);

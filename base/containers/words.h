@@ -2,6 +2,7 @@
 #ifndef ASSAY_BASE_CONTAINERS_WORDS_H
 #define ASSAY_BASE_CONTAINERS_WORDS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* A zeroed structure is a valid empty list. */
@@ -16,6 +17,8 @@ void words_add(struct words *words, const char *format, ...) __attribute__((form
 void words_add_all(struct words *words, const char *const *more);
 /* Returns the items of comma-separated lists, without leading spaces. `lists` ends with NULL. */
 struct words words_of_lists(const char *const *lists);
+bool words_have(const struct words *words, const char *word);
+
 void words_free(struct words *words);
 
 #endif

@@ -12,11 +12,6 @@
 #include "harness/store/recover.h"
 #include "harness/store/store.h"
 
-static bool is_directory(const char *path) {
-  struct stat info;
-  return stat(path, &info) == 0 && S_ISDIR(info.st_mode);
-}
-
 /* ---- Runs ---- */
 
 char *store_newest_run(const char *test_directory) {
@@ -215,7 +210,7 @@ static int find_in_directory(const char *directory, char **path, struct error *e
 }
 
 static int find_history(const char *store, const char *argument, char **path, struct error *error) {
-  const bool directory = is_directory(argument);
+  const bool directory = file_is_directory(argument);
   *path = directory ? NULL : either_form(argument);
   if (*path)
     return check_siblings(argument, error);

@@ -63,7 +63,6 @@ static struct words command_line(const struct cluster *cluster, size_t index, co
       .self = index,
       .joins = node->joins,
       .first_start = !node->has_run,
-      .old_build = node->old_build,
       .command = command,
       .primary = contact_of(cluster, index),
       .members = members,

@@ -60,26 +60,14 @@ struct init_report {
   int exit_code;
 };
 
-static int write_text(const char *path, const char *text) {
-  const int fd = open(path, O_WRONLY | O_CLOEXEC);
-  if (fd < 0)
-    return -1;
-  const ssize_t written = write(fd, text, strlen(text));
-  const int kept = errno;
-  close(fd);
-  errno = kept;
-  return written == (ssize_t)strlen(text) ? 0 : -1;
-}
-
-/* Maps the caller's user, and no other, to root in the new user namespace. A process may map itself without a
- * setuid helper. */
-static int map_user(const struct sandbox_start *start) {
+int sandbox_map_user(uid_t inside_uid, gid_t inside_gid, uid_t outside_uid, gid_t outside_gid) {
   char uid_line[32], gid_line[32];
-  snprintf(uid_line, sizeof uid_line, "0 %u 1", (unsigned)start->uid);
-  snprintf(gid_line, sizeof gid_line, "0 %u 1", (unsigned)start->gid);
-  if (write_text("/proc/self/uid_map", uid_line) != 0 || write_text("/proc/self/setgroups", "deny") != 0)
+  snprintf(uid_line, sizeof uid_line, "%u %u 1", (unsigned)inside_uid, (unsigned)outside_uid);
+  snprintf(gid_line, sizeof gid_line, "%u %u 1", (unsigned)inside_gid, (unsigned)outside_gid);
+  if (file_write_setting("/proc/self/uid_map", uid_line) != 0 ||
+      file_write_setting("/proc/self/setgroups", "deny") != 0)
     return -1;
-  return write_text("/proc/self/gid_map", gid_line);
+  return file_write_setting("/proc/self/gid_map", gid_line);
 }
 
 /* Stops mounts from propagating to the host. In a chroot, "/" may not be a mount point, so this works at the
@@ -113,7 +101,7 @@ static int loopback_up(void) {
 
 static int set_up_namespaces(const struct sandbox_start *start, struct error *error) {
   const unsigned long safe_flags = MS_NOSUID | MS_NODEV;
-  if (start->new_user && map_user(start) != 0)
+  if (start->new_user && sandbox_map_user(0, 0, start->uid, start->gid) != 0)
     return sandbox_explain(error, errno, "cannot map the user in a new user namespace");
   if (make_mounts_private() != 0)
     return sandbox_explain(error, errno, "cannot make the mounts of a new namespace private");

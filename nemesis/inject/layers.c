@@ -4,7 +4,6 @@
 #include <fts.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/process/node_links.h"
@@ -62,10 +61,8 @@ void layers_note_load(struct layers *layers, const struct cluster *cluster) {
     layers->of[i].listens = port_listener(node, 0) != 0;
     if (!layers->of[i].listens && (layers->of[i].since_ns != 0 || i >= cluster->initial_members))
       continue;
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
     layers->of[i].started_ns = node->started_ns;
-    layers->of[i].since_ns = nanoseconds_of(now);
+    layers->of[i].since_ns = time_wall_ns();
     json_decref(layers->of[i].hashes);
     layers->of[i].hashes = json_object();
     FTS *tree = open_changes(node);

@@ -42,9 +42,8 @@ struct isolation {
 
 static bool is_node_name(const struct isolation *isolation, const char *word) {
   for (const struct words *names = isolation->names; names < isolation->names + CLUSTER_NODES_MAX; names++)
-    for (size_t i = 0; i < names->count; i++)
-      if (strcmp(word, names->items[i]) == 0)
-        return true;
+    if (words_have(names, word))
+      return true;
   return false;
 }
 

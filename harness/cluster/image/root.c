@@ -45,11 +45,6 @@ char *root_find(const struct root *root, const char *path) {
   return resolve(root, path, MISSING_STAYS);
 }
 
-static bool is_directory(const char *path) {
-  struct stat file;
-  return stat(path, &file) == 0 && S_ISDIR(file.st_mode);
-}
-
 /* Copies regular files, directories and links with their modes, and syncs them. `to` must not exist. */
 static int copy(const char *from, const char *to, struct error *error) {
   struct stat file;
@@ -83,7 +78,7 @@ static int copy(const char *from, const char *to, struct error *error) {
 
 static int mount_at(const struct root *root, const char *source, const char *target, const char *type,
                     const char *options, struct error *error) {
-  char *point = resolve(root, target, type || is_directory(source) ? MISSING_DIRECTORY : MISSING_FILE);
+  char *point = resolve(root, target, type || file_is_directory(source) ? MISSING_DIRECTORY : MISSING_FILE);
   const int status =
       point && mount(source, point, type, type ? 0 : MS_BIND | MS_REC, options) == 0
           ? 0
@@ -125,7 +120,7 @@ static int mount_overlay(struct root *root, const char *source, const char *targ
 
 /* The node may change the files, but only its own copy. */
 static int mount_files(struct root *root, const char *source, const char *target, struct error *error) {
-  if (is_directory(source))
+  if (file_is_directory(source))
     return mount_overlay(root, source, target, error);
   char *own = next_changes(root, target), *real = realpath(source, NULL);
   const int status = (file_exists(own) ? 0 : copy(real ?: source, own, error))
@@ -151,7 +146,7 @@ static int mount_data(const struct root *root, const struct system_volume *volum
        *initial = volume->source && file_exists(seed) ? xstrdup(seed)
                                                       : resolve(root, volume->target, MISSING_DIRECTORY);
   int status = 0;
-  if (!initial || !is_directory(initial))
+  if (!initial || !file_is_directory(initial))
     status = error_set(error, ERR_BAD_INPUT, "the volume %s is not a directory in the image", volume->target);
   else if (!file_exists(path))
     status = directory_remove(partial, error) ?: copy(initial, partial, error) ?:

@@ -1,6 +1,5 @@
 #include "harness/cluster/image/user.h"
 
-#include <fcntl.h>
 #include <grp.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "harness/common/document.h"
+#include "nemesis/nemesis.h"
 
 #define SCRIPT_SIZE_MAX (1 << 20)
 
@@ -125,15 +125,6 @@ int image_user_find(const struct root *root, const char *search_path, struct ima
 
 /* ---- The switch ---- */
 
-static bool write_kernel_file(const char *path, const char *text) {
-  const int fd = open(path, O_WRONLY | O_CLOEXEC);
-  if (fd < 0)
-    return false;
-  const bool is_written = file_write_all(fd, text, strlen(text)) == 0;
-  close(fd);
-  return is_written;
-}
-
 /* Entry points call chown and gosu with ids that the namespace lacks. */
 static bool ignore_owners(void) {
 #if defined(__x86_64__)
@@ -157,13 +148,11 @@ static bool ignore_owners(void) {
 }
 
 int image_user_become(const struct image_user *user, struct error *error) {
-  char uids[32], gids[32];
-  snprintf(uids, sizeof uids, "%u %u 1", user->uid, geteuid());
-  snprintf(gids, sizeof gids, "%u %u 1", user->gid, getegid());
+  const uid_t uid = geteuid();
+  const gid_t gid = getegid();
   /* As in Docker, any user may listen on a low port. Without this, only such a server fails. */
-  write_kernel_file("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
-  if (unshare(CLONE_NEWUSER) != 0 || !write_kernel_file("/proc/self/uid_map", uids) ||
-      !write_kernel_file("/proc/self/setgroups", "deny") || !write_kernel_file("/proc/self/gid_map", gids))
+  file_write_setting("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
+  if (unshare(CLONE_NEWUSER) != 0 || sandbox_map_user(user->uid, user->gid, uid, gid) != 0)
     return error_set_errno(error, ERR_UNSUPPORTED,
                            "cannot create a user namespace, which an image needs even for root");
   if (!ignore_owners())

@@ -105,20 +105,13 @@ static void append_nodes(struct project *project, const struct service *first, s
   bytes_append_format(out, "\n");
 }
 
-static bool has_volume(const struct service *service, const char *volume) {
-  for (size_t i = 0; i < service->volumes.count; i++)
-    if (strcmp(service->volumes.items[i], volume) == 0)
-      return true;
-  return false;
-}
-
 static void append_volumes(struct project *project, const struct service *first, struct bytes *out) {
   FOR_EACH_MEMBER (member, first, project)
     for (size_t i = 0; i < member->volumes.count; i++) {
       const char *volume = member->volumes.items[i];
       bool is_common = true;
       FOR_EACH_MEMBER (other, first, project)
-        is_common &= has_volume(other, volume);
+        is_common &= words_have(&other->volumes, volume);
       if (!is_common || member == first)
         bytes_append_format(out, "volume     %s%s%s\n", volume, is_common ? "" : " on ",
                             is_common ? "" : member->hostnames.items[0]);
@@ -215,7 +208,7 @@ static void print_summary(struct project *project, const struct service *client_
       bytes_append_format(&text, " %s", member->hostnames.items[0]);
     const int port = port_of_role(project, first);
     if (first == client_role && port != 0)
-      bytes_append_format(&text, ", with clients on port %d", first->port ?: port);
+      bytes_append_format(&text, ", with clients on port %d", port);
     else if (first == client_role)
       bytes_append_format(&text, ", with clients on a port that you must add");
     bytes_append_format(&text, "%s\n",

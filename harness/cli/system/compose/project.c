@@ -147,13 +147,12 @@ static bool is_used(const struct project *project, const char *address) {
 
 static int add_hostname(const struct project *project, struct service *service, const char *key,
                         const char *name) {
-  for (size_t i = 0; name && i < service->hostnames.count; i++)
-    name = strcmp(service->hostnames.items[i], name) == 0 ? NULL : name;
-  if (name && !description_matches(name, NAME))
+  if (!name || words_have(&service->hostnames, name))
+    return 0;
+  if (!description_matches(name, NAME))
     return project_refuse(project, service->name, key,
                           "is not a host name of letters, digits, dots, hyphens and underscores");
-  if (name)
-    words_add(&service->hostnames, "%s", name);
+  words_add(&service->hostnames, "%s", name);
   return 0;
 }
 
@@ -381,10 +380,7 @@ int project_read(struct project *project) {
   const char *name;
   json_t *waiting = json_object();
   json_object_foreach(services, name, keys) {
-    bool is_selected = selected.count == 0;
-    for (size_t i = 0; i < selected.count; i++)
-      is_selected |= strcmp(selected.items[i], name) == 0;
-    if (is_selected)
+    if (selected.count == 0 || words_have(&selected, name))
       json_object_set(waiting, name, keys);
     else
       project_omit(project, shown(name), "services that --services does not name");
