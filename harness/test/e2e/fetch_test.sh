@@ -29,7 +29,7 @@ ln -s /bin/true with-java/java
 expect 3 'empty cache/assay/ratis-9.9/.*run: RATIS_VERSION=9.9 assay system fetch ratis$' \
   env "PATH=$scratch/with-java:$PATH" RATIS_VERSION=9.9 "$assay" run --system ratis --store "$store"
 for program in sh cat cksum cut dirname setpriv timeout; do ln -s "$(command -v $program)" without-java; done
-for system in alluxio alluxio-zookeeper alluxio-zookeeper-hdfs hdfs ratis; do
+for system in alluxio alluxio-zookeeper alluxio-zookeeper-hdfs hdfs jgroups-raft ratis; do
   expect 3 "run: assay system fetch $system\$" "$assay" run --system $system --store "$store"
   expect 3 "needs java.*assay system fetch $system\$" env "PATH=$scratch/without-java" "$assay" run --system $system --store "$store"
   expect 3 'install the packages default-jdk-headless and maven' env "PATH=$scratch/without-java" "$assay" system fetch $system

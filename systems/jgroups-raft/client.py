@@ -1,0 +1,1 @@
+../ratis/client.py
