@@ -9,6 +9,9 @@ valid() { # FLAG…
 }
 logged() { cat "$store"/latest/nodes/*/log | grep -oiE "$1" | "${@:2}" | wc -l; }
 
+"$assay" system try etcd >"$scratch/try.log" 2>&1 || fail "the trial failed: $(cat "$scratch/try.log")"
+! grep warning "$scratch/try.log" || fail "the trial warns about a description that can change its members"
+
 valid --nemesis action --time 15s --require fault:action-compact,fault:action-defragment
 [ "$(logged 'finished scheduled compaction' cat)" -gt 0 ] || fail "etcd logged no compaction"
 [ "$(logged 'finished defragmenting' cat)" -gt 0 ] || fail "etcd logged no defragmentation"

@@ -626,10 +626,10 @@ static int try_system(void *context, struct error *error) {
     return error_set(error, ERR_BAD_INPUT,
                      "the reference master has no client program to try: test it with assay run");
   const struct system_description *system = trial->settings.system;
-  if (system->roles[0].join)
+  if (system->roles[0].join && !system_changes_members(system))
     fprintf(stderr,
-            "assay system try: warning: 'join' is used only for the reference master. To start the first "
-            "node differently, use 'bootstrap'\n");
+            "assay system try: warning: 'join' is used only with 'add-member'. To start the first node "
+            "differently, use 'bootstrap'\n");
   char *version = system_version(&trial->settings, "assay system try");
   if (version)
     fprintf(stderr, "version: %s\n", shown(version));

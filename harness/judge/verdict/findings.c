@@ -11,17 +11,17 @@
 
 #define NODES_SHOWN_MAX 3
 
-/* Returns the state hash that most replicas have, or the first one if all differ. */
-static const char *majority_state(const json_t *nodes) {
+/* Returns the state hash that most replicas have, and sets `most` to their number. */
+static const char *commonest_state(const json_t *nodes, size_t *most) {
   const char *usual = NULL;
-  size_t most = 0;
+  *most = 0;
   for (size_t i = 0; i < json_array_size(nodes); i++) {
     const char *state = document_string(json_array_get(nodes, i), "hash", "");
     size_t count = 0;
     for (size_t k = 0; k < json_array_size(nodes); k++)
       count += strcmp(document_string(json_array_get(nodes, k), "hash", ""), state) == 0;
-    if (count > most) {
-      most = count;
+    if (count > *most) {
+      *most = count;
       usual = state;
     }
   }
@@ -42,16 +42,20 @@ static void append_holders(const json_t *nodes, const char *state, bool same, st
 
 bool judge_replicas(const struct run_evidence *evidence, struct judgement *judgement) {
   const json_t *nodes = json_object_get(evidence->result, "replica_nodes");
-  const char *state = majority_state(nodes);
+  size_t holders;
+  const char *state = commonest_state(nodes, &holders);
   if (!document_is(evidence->result, "replicas", "diverged"))
     return document_is(evidence->result, "replicas", "equal");
   struct entry *entry = add_violation(judgement, NULL, "The replicas diverged");
-  if (state) {
+  if (holders == 1) { /* Any of them may be the right one. */
+    entry_append(entry, ": no two of the %zu have the same state", json_array_size(nodes));
+  } else if (holders > 0 && holders < json_array_size(nodes)) {
     append_holders(nodes, state, false, entry_append(entry, ": "));
-    append_holders(nodes, state, true, entry_append(entry, " differs from "));
+    entry_append(entry, " %s from ", json_array_size(nodes) - holders == 1 ? "differs" : "differ");
+    append_holders(nodes, state, true, entry);
   }
   entry_append(entry, json_object_get(evidence->result, "system")
-                          ? ", even without load or faults."
+                          ? ", even after the load and the faults had ended."
                           : ", although they applied the same entries.");
   return true;
 }

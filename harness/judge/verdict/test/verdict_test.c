@@ -249,7 +249,12 @@ Test(verdict, diverged_replicas_and_a_dead_cluster_are_findings) {
   fixture->timeline.replica_nodes =
       json_pack("[{s:s, s:s}, {s:s, s:s}, {s:s}, {s:s, s:s}]", "node", "n1", "hash", "a", "node", "n2",
                 "hash", "b", "node", "n3", "node", "n4", "hash", "b");
-  expect(fixture, "invalid", EXIT_INVALID, "diverged: n1, n3 differs from n2, n4, although");
+  expect(fixture, "invalid", EXIT_INVALID, "diverged: n1, n3 differ from n2, n4, although");
+  fixture = fixture_new();
+  fixture->timeline.replicas = REPLICAS_DIVERGED;
+  fixture->timeline.replica_nodes = json_pack("[{s:s, s:s}, {s:s, s:s}, {s:s, s:s}]", "node", "n1", "hash",
+                                              "a", "node", "n2", "hash", "b", "node", "n3", "hash", "c");
+  expect(fixture, "invalid", EXIT_INVALID, "diverged: no two of the 3 have the same state, although");
   fixture = fixture_new();
   snprintf(fixture->timeline.members, sizeof fixture->timeline.members, "n1 reports one list, n2 another");
   expect(fixture, "invalid", EXIT_INVALID, "disagree on the membership: n1 reports one list");
