@@ -5,7 +5,7 @@
 
 #include "harness/campaign/search/variations.h"
 
-#define STRATEGY_EPISODES 30
+#define STRATEGY_EPISODES 31
 #define FOLLOW_UPS_USUAL "kill-one,disk-power-loss-one"
 
 struct episode {

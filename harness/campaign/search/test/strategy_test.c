@@ -216,6 +216,21 @@ Test(strategy, leases_are_attacked_early_and_only_with_clock_faults) {
   }
 }
 
+Test(strategy, a_short_search_restarts_single_nodes_at_once_under_an_unlimited_load) {
+  settings.search_ns = 600 * NS_PER_S;
+  strategy_init(&strategy, &settings);
+  bool found = false;
+  for (int64_t seed = 0, load_ns = 0; !found && load_ns < settings.search_ns / 2; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, settings.search_ns - load_ns, &run));
+    found = strcmp(run.settings.nemesis, "kill-one") == 0 && run.settings.rate == 0 &&
+            run.settings.fault_duration_ns < 100 * NS_PER_MS;
+    load_ns += run.settings.time_ns;
+    finish(&run, true);
+  }
+  cr_expect(found);
+}
+
 Test(strategy, each_episode_takes_each_model_in_turn) {
   words_add_all(&description.models, (const char *const[]){"key-value", "counter", NULL});
   description.model = description.models.items[0];
