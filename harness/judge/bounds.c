@@ -1,10 +1,12 @@
 #include "harness/judge/bounds.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "harness/check/explanation.h"
 #include "harness/common/document.h"
+#include "workloads/workloads.h"
 
 struct spans {
   struct availability_span *items;
@@ -20,6 +22,8 @@ struct bounds_state {
   struct spans transfers, exemptions;
   struct timeline_client *one_node_clients; /* sorted by process number */
   size_t period_transfers;                  /* leadership transfers within the fault-free period */
+  bool standbys_serve[2];                   /* reads, writes */
+  json_t *last_servers; /* By process, the node of its last success; NULL until it is needed */
   uint64_t stalls, elections, exempted, at_standbys;
   int64_t longest_stall_ns;
   struct availability_result result;
@@ -182,9 +186,9 @@ static void sort_one_node_clients(struct bounds_state *state) {
   qsort(state->one_node_clients, count, sizeof *state->one_node_clients, compare_clients);
 }
 
-/* Returns true if `node` was the primary during the whole span and no leadership transfer overlapped it. */
-static bool led_throughout(const struct bounds_state *state, const char *node,
-                           struct availability_span span) {
+/* Returns the node that was the primary during the whole span, or "" if there is none or a leadership
+ * transfer overlapped the span. */
+static const char *steady_primary(const struct bounds_state *state, struct availability_span span) {
   const struct timeline_primary *primaries = state->timeline->primaries;
   /* Binary search. Afterwards, `low` is the number of entries of `primaries` with a time up to span.to_ns. */
   size_t low = 0, high = state->timeline->primary_count;
@@ -195,8 +199,52 @@ static bool led_throughout(const struct bounds_state *state, const char *node,
     else
       high = middle;
   }
-  return low > 0 && primaries[low - 1].time_ns <= span.from_ns &&
-         strcmp(primaries[low - 1].node, node) == 0 && !meets(&state->transfers, span);
+  return low > 0 && primaries[low - 1].time_ns <= span.from_ns && !meets(&state->transfers, span)
+             ? primaries[low - 1].node
+             : "";
+}
+
+static bool is_at(const struct operation *operation, const char *node) {
+  char name[16];
+  snprintf(name, sizeof name, "n%d", (int)operation->node);
+  return strcmp(name, node) == 0;
+}
+
+/* The observer sees a new primary slightly late, so a node that leads just afterwards is no standby. */
+static void find_servers(struct bounds_state *state) {
+  assert(!state->last_servers);
+  state->last_servers = json_object();
+  for (size_t i = 0; i < state->history->count; i++) {
+    const struct operation *operation = &state->history->operations[i];
+    if (operation->outcome != OUTCOME_OK || operation->node < 1)
+      continue;
+    json_object_setn_new_nocheck(state->last_servers, (const char *)&operation->process,
+                                 sizeof operation->process, json_integer(operation->node));
+    const char *primary =
+        steady_primary(state, (struct availability_span){operation->invoke_time_ns,
+                                                         operation->complete_time_ns + BOUNDS_SETTLE_NS});
+    if (*primary && !is_at(operation, primary))
+      state->standbys_serve[workload_is_recorded_write(operation)] = true;
+  }
+}
+
+/* Where only the primary serves, the other nodes are right to refuse a client that stays with them. The
+ * reference master, which reports its terms, names such clients instead. */
+static bool is_usual_refusal(struct bounds_state *state, const struct operation *operation,
+                             struct availability_span span) {
+  if (operation->outcome != OUTCOME_FAIL || operation_observes_state(operation) || operation->node < 1 ||
+      span.to_ns - span.from_ns > state->bounds->answer_ns || !state->timeline->counts_terms ||
+      timeline_has_shards(state->timeline))
+    return false;
+  const char *primary = steady_primary(state, span);
+  if (!*primary || is_at(operation, primary))
+    return false;
+  if (!state->last_servers)
+    find_servers(state);
+  const json_t *server =
+      json_object_getn(state->last_servers, (const char *)&operation->process, sizeof operation->process);
+  return !state->standbys_serve[workload_is_recorded_write(operation)] &&
+         (!server || json_integer_value(server) == operation->node);
 }
 
 static bool is_exempt(void *context, const struct operation *operation) {
@@ -207,7 +255,8 @@ static bool is_exempt(void *context, const struct operation *operation) {
   const struct timeline_client key = {.process = operation->process};
   const struct timeline_client *client = bsearch(
       &key, state->one_node_clients, state->timeline->one_node_client_count, sizeof key, compare_clients);
-  if (client && !led_throughout(state, client->node, span)) {
+  if (client ? strcmp(steady_primary(state, span), client->node) != 0
+             : is_usual_refusal(state, operation, span)) {
     state->at_standbys++;
     return true;
   }
@@ -327,5 +376,6 @@ json_t *bounds_check(const struct history *history, const struct timeline *timel
   free(state.transfers.items);
   free(state.exemptions.items);
   free(state.one_node_clients);
+  json_decref(state.last_servers);
   return object;
 }

@@ -29,6 +29,8 @@ TestSuite(availability, SCRATCH);
 struct timed_operation {
   int64_t from_ms, to_ms;
   enum outcome outcome;
+  int32_t node;
+  bool continues; /* It belongs to the process of the previous one. */
 };
 
 /* Checks the bounds for the given events and operations. The operations belong to processes 0, 1, … in
@@ -37,12 +39,16 @@ static json_t *judge(const char *events, const struct timed_operation *operation
   static const struct availability_bounds bounds = {.answer_ns = NS_PER_S, .transfer_ns = NS_PER_S};
   const struct arguments stat = {.kind = OPERATION_STAT, .path = text_of("/a")};
   struct history *history = history_new();
-  for (size_t i = 0; i < count; i++)
-    history_complete(
-        history, history_invoke(history, (int64_t)i, 0, &stat, operations[i].from_ms * NS_PER_MS),
-        operations[i].outcome,
-        &(struct answer){.code = operations[i].outcome == OUTCOME_OK ? ANSWER_OK : ANSWER_TIMEOUT},
-        operations[i].to_ms * NS_PER_MS);
+  for (size_t i = 0; i < count; i++) {
+    static const enum answer_code codes[] = {
+        [OUTCOME_OK] = ANSWER_OK, [OUTCOME_FAIL] = ANSWER_REFUSED, [OUTCOME_INFO] = ANSWER_TIMEOUT};
+    history_complete(history,
+                     history_invoke(history, (int64_t)i - operations[i].continues, 0, &stat,
+                                    operations[i].from_ms * NS_PER_MS),
+                     operations[i].outcome, &(struct answer){.code = codes[operations[i].outcome]},
+                     operations[i].to_ms * NS_PER_MS);
+    history->operations[i].node = operations[i].node;
+  }
   struct timeline timeline;
   char *path = scratch_path("events.jsonl");
   scratch_write("events.jsonl", events);
@@ -117,6 +123,31 @@ Test(availability, an_operation_is_checked_only_in_the_fault_free_period) {
     const char *found = document_string(first, "promise", document_string(availability, "verdict", ""));
     cr_expect_str_eq(found, cases[i].expected, "%s: %s", cases[i].what, found);
     cr_expect_eq(document_is(availability, "verdict", "broken"), first != NULL, "%s", cases[i].what);
+    json_decref(availability);
+  }
+}
+
+Test(availability, standbys_may_refuse_only_if_they_never_served) {
+  static const struct {
+    const char *what;
+    struct timed_operation operations[2];
+    const char *expected;
+  } cases[] = {
+      {"only the primary serves",
+       {{4000, 4001, OUTCOME_OK, 1}, {25000, 25001, OUTCOME_FAIL, 2}},
+       "not judged"},
+      {"a standby served before", {{4000, 4001, OUTCOME_OK, 3}, {25000, 25001, OUTCOME_FAIL, 2}}, "broken"},
+      {"a client that fails over",
+       {{4000, 4001, OUTCOME_OK, 1}, {25000, 25001, OUTCOME_FAIL, 2, true}},
+       "broken"},
+      {"the primary refuses", {{4000, 4001, OUTCOME_OK, 1}, {25000, 25001, OUTCOME_FAIL, 1}}, "broken"},
+      {"a slow refusal", {{4000, 4001, OUTCOME_OK, 1}, {25000, 26001, OUTCOME_FAIL, 2}}, "broken"},
+      {"no answer", {{4000, 4001, OUTCOME_OK, 1}, {25000, 25001, OUTCOME_INFO, 2}}, "broken"},
+      {"a refusal beside service", {{24000, 24001, OUTCOME_OK, 1}, {25000, 25001, OUTCOME_FAIL, 2}}, "kept"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    json_t *availability = judge(RUN(KILL), cases[i].operations, 2);
+    cr_expect_str_eq(document_string(availability, "verdict", ""), cases[i].expected, "%s", cases[i].what);
     json_decref(availability);
   }
 }
