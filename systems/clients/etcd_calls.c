@@ -103,8 +103,9 @@ static const char *encode(const struct etcd_request *request, struct bytes *out)
   case ETCD_HASH:
     break;
   }
+  /* `Hash` would also cover what healthy members store differently, such as the order of the voters. */
   pack(out, &nothing.base);
-  return "/etcdserverpb.Maintenance/Hash";
+  return "/etcdserverpb.Maintenance/HashKV";
 }
 
 /* -- Responses ------------------------------------------------------------------------------------------- */

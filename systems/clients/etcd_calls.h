@@ -14,7 +14,7 @@ enum etcd_request_kind {
   ETCD_STATUS,
   ETCD_FIND_MEMBER, /* looks up the member named `key` */
   ETCD_MOVE_LEADER, /* transfers leadership to `member`; must be sent to the leader */
-  ETCD_HASH,        /* returns a hash of the node's data */
+  ETCD_HASH,        /* returns a hash of the node's keys and their history */
 };
 
 struct etcd_request {

@@ -5,6 +5,20 @@ source "$(dirname "$0")/lib.sh"
 needs etcd namespaces
 
 expect 0 'n[0-9] +reports being the primary' "$assay" system try etcd
+# Prints the digest of a new member that has stored one value.
+digest() { # NAME VALUE
+  unshare --map-root-user --net bash -c 'ip link set lo up
+    etcd --name "$1" --data-dir "$3/$1" --initial-cluster-token "$1" >"$3/$1.log" 2>&1 &
+    ask() { HOST=127.0.0.1 PORT=2379 TIMEOUT=10 "$0" system client etcd; }
+    for _ in {1..100}; do grep -q "ready to serve" "$3/$1.log" && break; sleep 0.1; done
+    echo "{\"f\":\"write\",\"key\":\"k\",\"value\":$2}" | ask >>"$3/$1.log"
+    echo "{\"f\":\"digest\"}" | ask | jq -r .value
+    kill $!; wait' "$assay" "$@" "$scratch"
+}
+first=$(digest a 1)
+[[ $first == *'at revision 2' && $first == "$(digest b 1)" ]] || fail "the digest '$first' depends on more than the data"
+[ "$first" != "$(digest c 2)" ] || fail "the digest does not depend on the data"
+
 valid() { # NEMESIS NODES FAULT
   local result
   result=$("$assay" run --system "${system:-etcd}" --nodes "$2" --nemesis "$1" --time 20s --seed 1 --store "$store" --json 2>"$scratch/errors")
