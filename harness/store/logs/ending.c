@@ -23,6 +23,9 @@
   "\\<(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|LOG)\\>|level\"?[:=] ?\"?(trace|debug|info|warn)|[Rr]ecovered"
 /* A last line that only announces the exit status would make all failures look alike. */
 #define FAREWELL "[Ee]xit(ing|ed)( JVM)? with (exit )?(code|status) [0-9]+[.]?$"
+/* A process that is already stopping often fails again, in the same way whatever the cause. */
+#define AFTERMATH                                                                                            \
+  "\\<([Ww]hile|[Ww]hen|[Dd]uring|[Ff]ailed to|[Ee]rror) (stop|stopping|shut ?down|shutting down)\\>"
 
 static bool matches(const regex_t *pattern, const char *line) {
   return regexec(pattern, line, 0, NULL, 0) == 0;
@@ -47,15 +50,17 @@ static char *read_window(const char *run, const char *node, int64_t from, int64_
 }
 
 struct log_ending log_ending_of(const char *run, const char *node, int64_t from, int64_t to) {
-  regex_t panics, certain, routine, farewell;
+  regex_t panics, certain, routine, farewell, aftermath;
   const int status = regcomp(&panics, PANIC, REG_EXTENDED | REG_NOSUB) |
                      regcomp(&certain, CERTAIN_PANIC, REG_EXTENDED | REG_NOSUB) |
                      regcomp(&farewell, FAREWELL, REG_EXTENDED | REG_NOSUB) |
+                     regcomp(&aftermath, AFTERMATH, REG_EXTENDED | REG_NOSUB) |
                      regcomp(&routine, ROUTINE, REG_EXTENDED | REG_NOSUB);
   assert(status == 0 && from >= 0 && to >= 0);
   char *text = read_window(run, node, from, to), *state = NULL;
   const char *last = "", *notable = NULL, *panic = NULL, *sequel = "";
   size_t routine_lines = 0;
+  bool is_stopping = false;
   for (char *line = strtok_r(text, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
     line[strnlen(line, LINE_BYTES)] = '\0';
     if (last == panic && panic[strlen(panic) - 1] == ':') /* Rust has the message in the next line. */
@@ -69,7 +74,8 @@ struct log_ending log_ending_of(const char *run, const char *node, int64_t from,
         notable = panic = NULL;
       continue;
     }
-    if (!notable || !matches(&farewell, line))
+    is_stopping = notable && (is_stopping || matches(&aftermath, line));
+    if (!notable || (!is_stopping && !matches(&farewell, line)))
       notable = line;
     routine_lines = 0;
     if (!panic && (is_certain || matches(&panics, line))) {
@@ -86,6 +92,7 @@ struct log_ending log_ending_of(const char *run, const char *node, int64_t from,
   regfree(&certain);
   regfree(&routine);
   regfree(&farewell);
+  regfree(&aftermath);
   free(text);
   return ending;
 }

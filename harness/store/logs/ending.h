@@ -10,7 +10,7 @@ struct log_ending {
 };
 
 /* Reads the log between two offsets. Returns its panic, or else the last line that is not part of a stack
- * trace, routine or a mere exit status, or else the last line. */
+ * trace, routine, a mere exit status or from the shutdown after an error, or else the last line. */
 struct log_ending log_ending_of(const char *run, const char *node, int64_t from, int64_t to);
 
 #endif

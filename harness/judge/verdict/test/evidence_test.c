@@ -354,6 +354,11 @@ Test(evidence, the_quoted_line_is_that_of_the_start_that_failed) {
       {"LOG: it was terminated by signal 9: Killed\nLOG: down\n", "LOG: down"},
       {"recovered from panic: x\nno peers\n", "no peers"},
       {"java.io.EOFException\n\tat a.b\nERROR Exiting JVM with code 1\n", "java.io.EOFException"},
+      {"IOException: empty\nINFO Stopping\nERROR exception while stopping\nIllegalState: not running\n",
+       "IOException: empty"},
+      {"ERROR no peer\nINFO Stopping the election\nFATAL bad index\n", "FATAL bad index"},
+      {"ERROR Failed to stop a timer\nFATAL bad index\n", "FATAL bad index"},
+      {"ERROR no peer\nerror during shutdown\npanic: nil\n", "panic: nil", true},
       {"INFO up\nexiting with status 1\n", "exiting with status 1"},
       {"", ""}};
   char *run = scratch_path("run"), *node = path_join(run, "nodes/n1"), *path = path_join(node, "log");
