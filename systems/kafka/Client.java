@@ -8,7 +8,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -103,6 +105,20 @@ final class Client {
     return new KafkaConsumer<>(settings, new StringDeserializer(), new LongDeserializer());
   }
 
+  /** If the broker has deleted the start of the log, goes on with what remains, which shows the loss. */
+  private static ConsumerRecords<String, Long> fetch(KafkaConsumer<String, Long> consumer, TopicPartition partition, long deadline) {
+    try {
+      return consumer.poll(Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
+    } catch (OffsetOutOfRangeException e) {
+      long start = consumer.beginningOffsets(List.of(partition)).get(partition);
+      if (start <= e.offsetOutOfRangePartitions().get(partition)) {
+        throw e;
+      }
+      consumer.seek(partition, start);
+      return ConsumerRecords.empty();
+    }
+  }
+
   /** Returns no entry only if the partition has none of this log up to its high watermark. */
   private static JsonObject poll(KafkaConsumer<String, Long> consumer, String key, long from) {
     long deadline = System.nanoTime() + Duration.ofMillis(CALL_MS).toNanos();
@@ -116,7 +132,7 @@ final class Client {
         if (System.nanoTime() > deadline) {
           throw new TimeoutException();
         }
-        for (ConsumerRecord<String, Long> entry : consumer.poll(Duration.ofNanos(Math.max(0, deadline - System.nanoTime())))) {
+        for (ConsumerRecord<String, Long> entry : fetch(consumer, partition, deadline)) {
           if (entry.key().equals(key)) {
             entries.add(new long[] {entry.offset(), entry.value()});
           }
