@@ -29,8 +29,8 @@ const struct episode episodes[] = {
     {"rejoin", "partition-primary", "partition-one", 400, 300, VARIATION_NONE, "failover:partition",
      .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2},
     /* What a store saves between two steps in memory is wrong only while it is busy, as when it catches up.
-     * A longer run would get a limited rate. */
-    {"churn", "kill-one", "none", 300, 10, .rate = FULL_RATE},
+     */
+    {"churn", "kill-one", "none", 300, 10, .rate = PEAK_RATE, .length = 3},
     {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
     {"crash", "kill-primary", "kill-one", 700, 500, .goal = "failover:kill",
      .follow_ups = FOLLOW_UPS_USUAL ",partition-one,pause-one"},

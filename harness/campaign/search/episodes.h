@@ -20,7 +20,8 @@ struct episode {
   int64_t strike_every_ms;
   const char *premise;    /* One of these faults must be allowed, such as kill-all if strikes can overlap. */
   const char *follow_ups; /* Other episodes have FOLLOW_UPS_USUAL in some runs. */
-  enum { ANY_RATE, FULL_RATE, LOW_RATE } rate; /* At a low rate, no snapshot erases a wrong log. */
+  /* At a low rate, no snapshot erases a wrong log. `length` limits a full rate, but not a peak rate. */
+  enum { ANY_RATE, FULL_RATE, PEAK_RATE, LOW_RATE } rate;
   int64_t length;     /* Multiplies the load, if it needs many faults that each take seconds */
   bool deposes;       /* Its crash points isolate the primary. */
   bool needs_primary; /* Its faults show nothing on another node. */

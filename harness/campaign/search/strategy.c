@@ -418,7 +418,8 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
     settings->time_ns = load_between(strategy->time_ns, wanted_ns, share_ns < left_ns ? share_ns : left_ns);
 
   set_faults(strategy, &random, stretch, left_ns, run);
-  double rate = episodes[run->episode].rate == FULL_RATE || is_new_workload
+  const bool is_peak = episodes[run->episode].rate == PEAK_RATE;
+  double rate = episodes[run->episode].rate == FULL_RATE || is_peak || is_new_workload
                     ? 0
                     : rates[random_below(&random, ARRAY_SIZE(rates))];
   if (episodes[run->episode].rate == LOW_RATE)
@@ -426,7 +427,7 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
     rate = 1000;
   else if (rate == 0 &&
-           (settings->time_ns > strategy->time_ns ||
+           ((settings->time_ns > strategy->time_ns && !is_peak) ||
             (!pacing_has_fixed_load(settings) && settings->time_ns > 4 * scaled_ns(strategy, LOAD_MS))))
     rate = LONG_RUN_RATE;
   set_rate(settings, rate);

@@ -224,7 +224,7 @@ Test(strategy, a_short_search_restarts_single_nodes_at_once_under_an_unlimited_l
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, settings.search_ns - load_ns, &run));
     found = strcmp(run.settings.nemesis, "kill-one") == 0 && run.settings.rate == 0 &&
-            run.settings.fault_duration_ns < 100 * NS_PER_MS;
+            run.settings.fault_duration_ns < 100 * NS_PER_MS && run.settings.time_ns >= 45 * NS_PER_S;
     load_ns += run.settings.time_ns;
     finish(&run, true);
   }
