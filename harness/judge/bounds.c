@@ -1,11 +1,11 @@
 #include "harness/judge/bounds.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "harness/check/explanation.h"
 #include "harness/common/document.h"
+#include "harness/judge/verdict/crashes.h"
 #include "workloads/workloads.h"
 
 struct spans {
@@ -190,24 +190,10 @@ static void sort_one_node_clients(struct bounds_state *state) {
  * transfer overlapped the span. */
 static const char *steady_primary(const struct bounds_state *state, struct availability_span span) {
   const struct timeline_primary *primaries = state->timeline->primaries;
-  /* Binary search. Afterwards, `low` is the number of entries of `primaries` with a time up to span.to_ns. */
-  size_t low = 0, high = state->timeline->primary_count;
-  while (low < high) {
-    const size_t middle = (low + high) / 2;
-    if (primaries[middle].time_ns <= span.to_ns)
-      low = middle + 1;
-    else
-      high = middle;
-  }
-  return low > 0 && primaries[low - 1].time_ns <= span.from_ns && !meets(&state->transfers, span)
-             ? primaries[low - 1].node
+  const size_t seen = COUNT_WHILE(i, state->timeline->primary_count, primaries[i].time_ns <= span.to_ns);
+  return seen > 0 && primaries[seen - 1].time_ns <= span.from_ns && !meets(&state->transfers, span)
+             ? primaries[seen - 1].node
              : "";
-}
-
-static bool is_at(const struct operation *operation, const char *node) {
-  char name[16];
-  snprintf(name, sizeof name, "n%d", (int)operation->node);
-  return strcmp(name, node) == 0;
 }
 
 /* The observer sees a new primary slightly late, so a node that leads just afterwards is no standby. */
@@ -223,7 +209,7 @@ static void find_servers(struct bounds_state *state) {
     const char *primary =
         steady_primary(state, (struct availability_span){operation->invoke_time_ns,
                                                          operation->complete_time_ns + BOUNDS_SETTLE_NS});
-    if (*primary && !is_at(operation, primary))
+    if (*primary && operation->node != node_number_of(primary))
       state->standbys_serve[workload_is_recorded_write(operation)] = true;
   }
 }
@@ -237,7 +223,7 @@ static bool is_usual_refusal(struct bounds_state *state, const struct operation 
       timeline_has_shards(state->timeline))
     return false;
   const char *primary = steady_primary(state, span);
-  if (!*primary || is_at(operation, primary))
+  if (!*primary || operation->node == node_number_of(primary))
     return false;
   if (!state->last_servers)
     find_servers(state);
