@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Shows, without Assay, that Kafka deletes synced entries after a power loss. One broker runs on ext4 on a loop device, and
 # a copy of that device is the disk after the power loss. It takes 80 s, and needs root and `sh systems/kafka/fetch.sh`.
+# Set KAFKA_VERSION=4.4.0 for both; other versions are untested.
 # As a control, WRITTEN_BACK=yes syncs the time indexes before the copy.
 # Exit codes: 1 the first entry is gone, 0 it is not, 3 a step failed.
 set -u
