@@ -129,6 +129,7 @@ int nemesis_install_due(struct nemesis *nemesis, size_t which, bool may_retry, s
   nemesis_write_history(nemesis, false, "install", value, now_ns);
   const struct fault_observation observation = nemesis_observation(nemesis, now_ns);
   json_object_set_new(value, "seen", nemesis_observation_json(nemesis, &observation));
+  json_object_set_new(value, "install_began_ns", json_integer((json_int_t)began_ns));
   /* Setting a clock waits until the node has read it, and that reading may already do the damage. */
   nemesis_emit_fault(nemesis, "installed", value, plan.fault->touches & TOUCHES_CLOCKS ? began_ns : now_ns);
   schedule_installed(schedule, which, &aim, now_ns);

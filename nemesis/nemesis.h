@@ -367,6 +367,7 @@ struct nemesis;
  *   numbers   the parameters, such as {"delay_ms": …}
  *   seen      when installed: {"primary": "n2", "operation": …, "log-index": …, "term": …, "election": …,
  *             "snapshot": …, "since_election_ms": …}
+ *   install_began_ns  when installed in one step: the time before which the fault had no effect
  *   began_ns  when installed or skipped after several steps: the start time, to which "seen" then refers
  *   admin     true beside "began_ns" for an operator's work, which affects the system from then on
  *   step      for an act: its number

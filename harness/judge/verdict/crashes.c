@@ -54,6 +54,15 @@ static bool can_explain(const struct timeline_fault *fault, const char *reason) 
          signal_of(reason) == SIGTERM || signal_of(reason) == SIGKILL;
 }
 
+/* A fault is recorded only after it is installed, so a node that it stops may exit before the recorded time.
+ * Returns how much earlier. Without the start of the installation, that is an estimate. */
+static int64_t install_ns_of(const struct timeline_fault *fault, bool is_target) {
+  const int64_t began_ns = document_integer(fault->event, "install_began_ns", 0);
+  if (began_ns != 0)
+    return fault->installed_ns - began_ns;
+  return is_target ? INSTALL_NS : 0;
+}
+
 /* Returns the name of an action that was active then, or a moment before, or NULL. */
 static const char *action_at(const struct timeline *timeline, int64_t time_ns) {
   for (size_t i = timeline->fault_count; i-- > 0;)
@@ -75,10 +84,8 @@ static const char *cause_of(const struct settings *settings, const struct timeli
     const struct timeline_fault *fault = &timeline->faults[i];
     if ((fault->skipped && fault->work_began_ns == 0) || !can_explain(fault, reason))
       continue;
-    /* A fault is recorded only after it is installed, so a node that it stops may exit before the recorded
-     * time. Allow INSTALL_NS for that if the node is a target. */
     const bool is_target = timeline_fault_hits(timeline, fault, node);
-    if (timeline_fault_was_on(fault, time_ns, time_ns + (is_target ? INSTALL_NS : 0)))
+    if (timeline_fault_was_on(fault, time_ns, time_ns + install_ns_of(fault, is_target)))
       return fault->name;
     was_affected |= (is_target || json_object_get(fault->event, "links")) &&
                     timeline_fault_was_on(fault, time_ns - settings->live_within_ns, time_ns);
@@ -156,7 +163,7 @@ static const char *restart_before_panic(const struct settings *settings, const s
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const bool is_target = timeline_fault_hits(timeline, fault, node);
-    if (!timeline_fault_was_on(fault, 0, time_ns + (is_target ? INSTALL_NS : 0)))
+    if (!timeline_fault_was_on(fault, 0, time_ns + install_ns_of(fault, is_target)))
       continue;
     const bool is_after_recovery = fault->installed_ns - started_ns > settings->live_within_ns ||
                                    node_served_between(history, node, started_ns, fault->installed_ns);

@@ -94,6 +94,36 @@ Test(crashes, an_action_explains_only_a_shutdown) {
   }
 }
 
+Test(crashes, a_fault_explains_nothing_before_its_installation_began) {
+  static const struct {
+    int first_kill_ms, crash_ms, violations;
+  } cases[] = {{0, 4900, 1}, {0, 4995, 0}, {3000, 4900, 1}, {3000, 4995, 0}};
+  const struct settings settings = {.live_within_ns = MS(5000), .cluster.system = system_own()};
+  struct history *history = history_new();
+  add(history, 5, 4950, 2, "write", OUTCOME_OK, NULL);
+  struct timeline_fault kills[] = {*one_kill().faults, *one_kill().faults};
+  kills[1].event = json_pack("{s:I}", "install_began_ns", (json_int_t)MS(4990));
+  kills[0].healed_ns = MS(4800);
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    const bool has_restart = cases[i].first_kill_ms != 0;
+    kills[0].installed_ns = MS(cases[i].first_kill_ms);
+    const struct timeline timeline = {.faults = kills + !has_restart,
+                                      .fault_count = 1 + has_restart,
+                                      .node_count = 3,
+                                      .load_began_ns = MS(1000),
+                                      .notices = json_pack("[{s:b, s:s, s:s, s:I, s:I}]", "crash", true,
+                                                           "node", "n2", "reason", "signal 6", "started_ns",
+                                                           (json_int_t)MS(4800), "time_ns",
+                                                           (json_int_t)MS(cases[i].crash_ms))};
+    json_t *crashes = crashes_find(&settings, &timeline, history);
+    cr_expect_eq(count_violations(crashes, CRASHES_PANIC), cases[i].violations, "case %zu", i);
+    json_decref(crashes);
+    json_decref(timeline.notices);
+  }
+  json_decref(kills[1].event);
+  history_free(history);
+}
+
 Test(evidence, a_fault_explains_a_crash_loop_until_recovery_is_confirmed) {
   const struct settings settings = {.live_within_ns = MS(5000), .cluster = {.system = system_own()}};
   struct timeline timeline = one_kill();
