@@ -6,10 +6,12 @@
 int merge_command(int argc, char **argv) {
   struct merge_settings settings = {.output = "merged.json", .paths = argv + 1};
   const char *junit_path = NULL;
-  const struct flag flags[] = {{"output", FLAG_STRING, &settings.output, "OUT",
-                                "write the merged summary to OUT (default merged.json)", 0, 0},
-                               JSON_FLAG(&settings.json),
-                               JUNIT_FLAG(&junit_path)};
+  const struct flag flags[] = {
+      {"output", FLAG_STRING, &settings.output, "OUT",
+       "write the merged summary to OUT (default merged.json)", 0, 0},
+      JSON_FLAG(&settings.json),
+      {"verbose", FLAG_BOOL, &settings.verbose, NULL, "print the tables even beside a new finding", 0, 0},
+      JUNIT_FLAG(&junit_path)};
   const struct flag_set set = {
       .program = "assay merge",
       .examples =

@@ -72,7 +72,7 @@ static int parse_flags(struct settings *s, int argc, char **argv) {
   flags[count++] = FLAG("continue", FLAG_STRING, &s->earlier, "FILE",
                         "search first where the search with this summary has not", 0, 0);
   flags[count++] = FLAG("verbose", FLAG_BOOL, &s->verbose, NULL,
-                        "print the tables of a single run even if it passes", 0, 0);
+                        "print the tables even if a run passes, or a search has a new finding", 0, 0);
   flags[count++] = JUNIT_FLAG(&junit_path);
   const struct flag_set set = {
       .program = "assay run",

@@ -19,6 +19,8 @@ struct finding_key {
   struct log_message failure; /* What a node that cannot restart has logged, or "" */
 };
 
+#define EPISODE_SHRINKING "shrinking" /* The `episode` of a violation that a try of shrinking found */
+
 /* A violation in a run, or a known finding. */
 struct finding {
   struct finding_key key;
@@ -26,6 +28,7 @@ struct finding {
   json_t *document;         /* The contents of that file, or the run's result as class_split() returns it */
   size_t rank;              /* Among the violations of its run; 0 for the worst */
   json_t *shrunk;           /* The result of shrinking; NULL if that was not tried */
+  json_t *injected;         /* For a shrunk one, the number of entries of each fault that remain */
   struct finding *leader;   /* The entry that stands for its group; may be itself */
   int64_t runs;             /* For a leader, the number of violations in the group */
   bool needs_no_power_loss; /* For a known finding: it has covered a violation without a power loss. */

@@ -96,6 +96,7 @@ static void restore_settings(struct merge *merge, const json_t *plan) {
   settings->name = document_string(plan, "name", "search");
   settings->junit = merge->given->junit;
   settings->json = merge->given->json;
+  settings->verbose = merge->given->verbose;
   settings->nemesis = "none";
   settings->nemesis_given = true;
   restore_list(json_object_get(plan, "require"), &settings->required);

@@ -23,13 +23,29 @@ static void print_shrunk(FILE *out, const json_t *finding) {
               document_integer(shrunk, "runs", 0));
     return;
   }
-  fprintf(out, "  shrunk   to %" PRId64 " of %" PRId64 " faults", document_integer(shrunk, "faults", 0),
-          document_integer(shrunk, "of", 0));
+  const int64_t kept = document_integer(shrunk, "faults", 0), all = document_integer(shrunk, "of", 0);
+  if (kept < all)
+    fprintf(out, "  shrunk   to %" PRId64 " of %" PRId64 " faults", kept, all);
+  else
+    fprintf(out, "  shrunk   no fault removed");
   if (document_integer(shrunk, "repeats", 1) > 1)
     fprintf(out, ", injected %" PRId64 " times", document_integer(shrunk, "repeats", 1));
   if (document_integer(shrunk, "tries", 0) > 0)
-    fprintf(out, "; it then recurred in %" PRId64 " of %" PRId64 " tries",
+    fprintf(out, "; it recurred in %" PRId64 " of %" PRId64 " replays",
             document_integer(shrunk, "recurred", 0), document_integer(shrunk, "tries", 0));
+  fputc('\n', out);
+}
+
+static void print_injected(FILE *out, json_t *injected) {
+  const char *name, *separator = "";
+  json_t *count;
+  fprintf(out, "  under    %s", json_object_size(injected) == 0 ? "no fault" : "");
+  json_object_foreach(injected, name, count) {
+    fprintf(out, "%s%s", separator, shown(name));
+    if (json_integer_value(count) > 1)
+      fprintf(out, " (%" JSON_INTEGER_FORMAT " times)", json_integer_value(count));
+    separator = ", ";
+  }
   fputc('\n', out);
 }
 
@@ -52,10 +68,13 @@ static void print_finding(FILE *out, const json_t *finding) {
     fprintf(out, "  found    by an earlier search of this version\n");
   else if (!is_known && json_object_get(finding, "shard"))
     fprintf(out, "  found    by shard %" PRId64 "\n", document_integer(finding, "shard", 0));
-  print_member(out, "run", finding, "run");
-  print_member(out, "again", finding, "command");
+  if (json_object_get(finding, "injected"))
+    print_injected(out, json_object_get(finding, "injected"));
   if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)
     print_shrunk(out, finding);
+  print_member(out, "run", finding, "run");
+  if (!json_equal(json_object_get(finding, "command"), json_object_get(finding, "replay")))
+    print_member(out, "again", finding, "command");
   print_member(out, "replay", finding, "replay");
   print_member(out, "mark", finding, "mark");
 }
@@ -162,32 +181,51 @@ void search_draft(const struct search *search, const json_t *summary) {
   free(cases);
 }
 
-/* Prints the details of a case, adds it to the report, and frees them. */
-static void report_part(const struct search *search, struct junit_case result) {
-  fputs(result.details ?: "", search->series.out);
+/* Adds a case to the report, prints its details if `is_shown`, and frees them. */
+static void report_part(const struct search *search, struct junit_case result, bool is_shown) {
+  fputs(is_shown && result.details ? result.details : "", search->series.out);
   junit_add(search->settings->junit, &result);
   free((char *)result.details);
+}
+
+/* Names what a brief summary omits, because a caveat can limit a violation too. */
+static void print_omitted(FILE *out, const json_t *summary) {
+  static const struct table_column lists[] = {{"caveats", "caveats"}, {"dropped", "failed_variations"}};
+  for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+    const json_t *rows = json_object_get(summary, lists[i].member);
+    for (size_t k = 0, count = json_array_size(rows); k < count; k++)
+      fprintf(out, "%-*s%s%s", k == 0 ? 9 : 0, k == 0 ? lists[i].title : "",
+              shown(document_string(json_array_get(rows, k), "name", "")), k + 1 == count ? "\n" : "; ");
+  }
 }
 
 void search_report(const struct search *search, const json_t *summary) {
   const char *sentence = document_string(summary, "sentence", "");
   const json_t *finding;
   size_t i;
+  /* Coverage is the evidence for a pass. Beside a new finding, it would only push that off the screen. */
+  const bool is_brief = findings_count_new(&search->findings) > 0 && !search->settings->verbose;
   /* The findings have failing cases of their own. */
   const char *verdict = result_is_invalid(summary) ? "skipped" : result_verdict_name(summary, NULL);
-  report_part(search, (struct junit_case){search->settings->name, "search", verdict, sentence,
-                                          text_of_part(print_coverage, summary)});
+  report_part(search,
+              (struct junit_case){search->settings->name, "search", verdict, sentence,
+                                  text_of_part(print_coverage, summary)},
+              !is_brief);
   json_array_foreach(json_object_get(summary, "findings"), i, finding) {
     struct junit_case result = case_of_finding(search, finding);
     char message[100];
-    if (document_boolean(finding, "known", false)) {
+    const bool is_known = document_boolean(finding, "known", false);
+    if (is_known) {
       snprintf(message, sizeof message, "Known finding, in %" PRId64 " of %" PRIu64 " runs.",
                document_integer(finding, "count", 0), search->series.done);
       result.verdict = "skipped";
       result.message = message;
     }
-    report_part(search, result);
+    report_part(search, result, !is_brief || !is_known);
   }
-  fprintf(search->series.out, "\nsummary  %s\n\n%s\n", shown(search->summary_path), shown(sentence));
+  fputc('\n', search->series.out);
+  if (is_brief)
+    print_omitted(search->series.out, summary);
+  fprintf(search->series.out, "summary  %s\n\n%s\n", shown(search->summary_path), shown(sentence));
   fflush(search->series.out);
 }

@@ -13,7 +13,7 @@ struct merge_settings {
   size_t count;
   const char *output;
   struct junit *junit;
-  bool json;
+  bool json, verbose;
 };
 
 /* Implements `assay merge`. Returns the exit code, or an error. */

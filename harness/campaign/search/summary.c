@@ -47,6 +47,20 @@ static json_t *mark_command(const struct search *search, const struct finding *f
   return take_text(&text);
 }
 
+/* Returns how often each fault occurs in the schedule that the finding's replay uses. */
+static json_t *injected_json(const struct finding *finding) {
+  if (finding->injected)
+    return json_incref(finding->injected);
+  json_t *counts = json_object(), *row;
+  const char *name;
+  json_object_foreach(json_object_get(finding->document, "faults"), name, row) {
+    const int64_t count = document_integer(row, "installed", 0) + document_integer(row, "failed", 0);
+    if (count > 0)
+      document_set(counts, name, count);
+  }
+  return counts;
+}
+
 static json_t *finding_json(const struct search *search, const struct finding *finding) {
   if (finding->is_imported) {
     json_t *row = json_copy(finding->document);
@@ -92,6 +106,9 @@ static json_t *finding_json(const struct search *search, const struct finding *f
                                    shell_word(run), schedule ? " --schedule " : "",
                                    schedule ? shell_word(schedule) : "", is_further ? " --class " : "",
                                    is_further ? shell_word(finding->key.class.text) : ""));
+  if (strcmp(finding->episode, EPISODE_SHRINKING) == 0) /* Its own command names a temporary schedule. */
+    json_object_set(object, "command", json_object_get(object, "replay"));
+  json_object_set_new(object, "injected", injected_json(finding));
   json_object_set_new(object, "episode", json_string(finding->episode));
   json_object_set_new(object, "found_after_seconds", json_real((double)finding->found_ns / 1e9));
   json_object_set(object, "shrunk", finding->shrunk ?: json_null());

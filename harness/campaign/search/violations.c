@@ -127,7 +127,7 @@ bool search_add_violations(struct search *search, const json_t *result, unsigned
 
 static void on_try(void *context, json_t *result) {
   search_note_problems(context, result, 0);
-  if (!search_add_violations(context, result, 0, "shrinking"))
+  if (!search_add_violations(context, result, 0, EPISODE_SHRINKING))
     search_discard(context, result);
 }
 
@@ -138,8 +138,13 @@ static bool awaits_shrinking(const struct finding *finding) {
 /* Gives a finding the kinds of its shrunk schedule, and the place if a single fault remains. */
 static void narrow(struct finding *finding, const json_t *faults) {
   unsigned kinds = 0;
-  for (size_t i = 0; i < json_array_size(faults); i++)
-    kinds |= kinds_of_fault(document_string(json_array_get(faults, i), "fault", ""));
+  assert(!finding->injected);
+  finding->injected = json_object();
+  for (size_t i = 0; i < json_array_size(faults); i++) {
+    const char *name = document_string(json_array_get(faults, i), "fault", "");
+    kinds |= kinds_of_fault(name);
+    document_set(finding->injected, name, document_integer(finding->injected, name, 0) + 1);
+  }
   finding->key.kinds = finding->key.crash ? kinds : finding->key.kinds & kinds;
   if (document_integer(finding->shrunk, "faults", 0) > 1 || !finding_depends_on_faults(&finding->key))
     return;

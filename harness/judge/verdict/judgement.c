@@ -162,9 +162,14 @@ struct sentence judgement_sentence(const struct judgement *judgement) {
                  text.size < SENTENCE_MAX ? SENTENCE_MAX - text.size : 0, &tail);
   bytes_append_format(&tail, ".");
   if (text.size + tail.size > SENTENCE_MAX) {
-    const unsigned char *space = memrchr(text.data, ' ', SENTENCE_MAX - tail.size - strlen("…"));
+    const unsigned char *space = memrchr(text.data, ' ', SENTENCE_MAX - tail.size - strlen("…\""));
     text.size = space ? (size_t)(space - text.data) : 0;
-    bytes_append_format(&text, " …");
+    bool is_quoted = false;
+    for (size_t i = 0; i < text.size; i++)
+      is_quoted ^= text.data[i] == '"';
+    bytes_append_format(&text, is_quoted ? " …\"" : " …");
+    if (!is_quoted && tail.size == 1) /* The ellipsis ends the sentence. */
+      tail.data[0] = '\0';
     sentence.is_cut = true;
   }
   assert(text.size + tail.size <= SENTENCE_MAX);

@@ -3,7 +3,8 @@
 source "$(dirname "$0")/lib.sh"
 needs python3
 needs namespaces
-standby=$(dirname "$0")/../../campaign/search/test/standby
+standby=examples/standby
+export TAKEOVER=inf
 run() { "$assay" run --system "$standby" --clients 4 --client-processes 1 --rate 200 --floor 10 --final 0s --store "$store" "$@"; }
 holds() { expect 0 true jq -e "$1" "$store/latest/result.json"; }
 
@@ -19,6 +20,9 @@ expect 64 'no fault that can follow' run --follow-up clock-strobe
 # No planned partition lasts that long, so only one that is held shows the loss.
 TAKEOVER=4.5 expect 1 'Not linearizable' run --nemesis partition-primary --time 9s
 holds '.evidence.longest_failover_ms > 4000'
+
+# The example of the README.
+TAKEOVER=1 expect 1 'Split brain: n. and n. both served' run --nemesis partition-primary --time 5s --fault-duration 3s --fault-interval 300ms
 
 if "$assay" doctor link >/dev/null; then
   echo '{"schedule": 1, "faults": [{"fault": "link-delay", "targets": "all", "at_ms": 0, "for_ms": 2500, "numbers": {"delay_ms": 20}},

@@ -69,8 +69,9 @@ given '' 0 '1 of 6 faults took effect. Not tested: stop, kill, pause\.' --seeds 
 
 # Two bugs of one class, and a third that occurs only beside the first.
 bugs='kill:alarm kill:lost pause:lost'
-given "$bugs" 1 'to 1 of 1 faults; it then recurred in 5 of 5'
+given "$bugs" 1 'no fault removed; it recurred in 5 of 5 replays'
 findings 'new lost data kill; new log error: ALARM late kill; new lost data pause'
+expect 0 '^0$' jq '[.findings[].command | select(test("schedule-tried"))] | length' $summary
 expect 0 '^3$' xmllint --xpath 'count(//failure)' junit.xml
 mark
 given "$bugs" 1 'in 2 runs: 1 invalid, 1 valid' --stop-at-first
@@ -81,6 +82,16 @@ mark
 given "$bugs" 0 'recurred: 3 of 3. Known findings may hide others under: kill, pause\.'
 given '' 0 '^Known finding, in 0 runs: lost data .kill' --seeds 1
 given 'stop-one:lost' 1 '^New finding.*lost data .stop'
+
+# One new finding fits a screen of 24 by 80, even beside known ones. JUnit and --verbose keep the rest.
+brief=$(BUGS='.:locks stop-one:lost' bin/search run --system './my db' --for 1h --seeds 1..14 --junit junit.xml |
+  sed -n '/^situation\|finding, in /,$p')
+[ "$(fold -w 80 <<<"$brief" | wc -l)" -lt 24 ] || fail "the summary is too long: $brief"
+expect 0 '^  under    stop-one$' echo "$brief"
+expect 0 '^caveats  locks$' echo "$brief"
+expect 0 'values tested' cat junit.xml
+given 'stop-one:lost' 1 'values tested' --verbose
+
 given '.:vacuous .:alarm' 2 'more than a fifth' --seeds 1..2
 given '.:undecided .:alarm' 2 '^Undecided in 2 runs' --seeds 1..2
 given '.:alarm .:duplicate' 1 "replay .* --class 'duplicate id'" --seeds 1

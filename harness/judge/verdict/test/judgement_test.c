@@ -19,6 +19,20 @@ static const char *add_random(struct judgement *judgement, struct random *random
   return entry->is_essential ? "4 vacuous" : "5 valid";
 }
 
+Test(judgement, a_cut_headline_closes_its_quote) {
+  for (int is_quoted = 0; is_quoted < 2; is_quoted++) {
+    struct judgement judgement = {.check = CHECK_LOG};
+    struct entry *entry = judgement_add(&judgement, IS_VIOLATED, NULL);
+    entry_say(entry, is_quoted ? "n1 logged \"" : "n1 logged \"a\"");
+    for (int i = 0; i < 150; i++)
+      entry_append(entry, " x");
+    const struct sentence sentence = judgement_sentence(&judgement);
+    const char *end = is_quoted ? "x …\"." : "x …";
+    cr_expect_str_eq(sentence.text + strlen(sentence.text) - strlen(end), end);
+    judgement_free(&judgement);
+  }
+}
+
 Test(judgement, every_finding_survives_the_way_to_the_user) {
   struct random random;
   random_seed(&random, 1);

@@ -1,4 +1,8 @@
-"""standby.py serve | client. Only the primary serves, and it never waits for its standby."""
+"""A primary with a standby, and its client: standby.py serve | client.
+
+The standby takes over after TAKEOVER seconds without contact. Nothing stops the old primary, so a partition causes a
+split brain. The primary also never waits for its standby, so a failover can lose its last writes.
+"""
 
 import contextlib
 import json
@@ -7,34 +11,37 @@ import socket
 import sys
 import threading
 import time
+from typing import Any
 
 PORT = int(os.environ["PORT"])
-state = {"term": 0, "data": {}}
+TAKEOVER = float(os.environ.get("TAKEOVER", "1"))
+state: dict[str, Any] = {"term": 0, "data": {}}
 
 
-def call(host, request):
+def call(host: str, request: dict[str, Any]) -> Any:
     with socket.create_connection((host, PORT), 0.3) as peer:
         peer.sendall(json.dumps(request).encode())
         return json.loads(peer.makefile().read())
 
 
-def is_primary():
+def is_primary() -> bool:
     return state["term"] % 2 == int(os.environ["ID"]) - 1
 
 
-def follow():
+def follow() -> None:
     heard = time.monotonic()
-    while not time.sleep(0.05):
+    while True:
+        time.sleep(0.05)
         with contextlib.suppress(OSError, ValueError):
             other = call(os.environ["OTHERS"].split(":")[0], {"f": "state"})
             heard = time.monotonic()
             if other["term"] > state["term"] or not is_primary():
                 state.update(other)
-        if not is_primary() and time.monotonic() - heard > float(os.environ.get("TAKEOVER", "inf")):
+        if not is_primary() and time.monotonic() - heard > TAKEOVER:
             state["term"] += 1
 
 
-def answer(request):
+def answer(request: dict[str, Any]) -> dict[str, Any]:
     function, key, data = request["f"], request.get("key"), state["data"]
     if function == "state":
         return state
@@ -48,7 +55,7 @@ def answer(request):
     return {"type": "ok"}
 
 
-def serve():
+def serve() -> None:
     threading.Thread(target=follow, daemon=True).start()
     with socket.create_server((os.environ["HOST"], PORT)) as server:
         while True:
