@@ -44,9 +44,10 @@ struct consistency {
 #define ISOLATION_NAMES                                                                                                   \
   "read-uncommitted, read-committed, snapshot-isolation or serializable, each also after strong-session- or strong-, or " \
   "strict-serializable"
-#define CONSISTENCY_NAMES                                                                                                     \
+#define CONSISTENCY_NAMES_OF_RUNS                                                                                             \
   "linearizable, stale:TIME, writes, ordered-sequential or sequential; for sets and counters eventual; for counters bounds; " \
-  "for banks balances or totals; for ids unique-ids; for logs log; for transactions " ISOLATION_NAMES
+  "for logs log; for transactions " ISOLATION_NAMES
+#define CONSISTENCY_NAMES CONSISTENCY_NAMES_OF_RUNS "; for banks balances or totals; for ids unique-ids"
 #define STALE_BOUND_MAX_NS (86400 * NS_PER_S)
 
 static inline bool consistency_is_weak(struct consistency consistency) {

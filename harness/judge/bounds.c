@@ -196,7 +196,16 @@ static const char *steady_primary(const struct bounds_state *state, struct avail
              : "";
 }
 
-/* The observer sees a new primary slightly late, so a node that leads just afterwards is no standby. */
+static bool is_near_fault(const struct timeline *timeline, const struct operation *operation) {
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    if (timeline_fault_was_on(&timeline->faults[i], operation->invoke_time_ns - BOUNDS_SETTLE_NS,
+                              operation->complete_time_ns))
+      return true;
+  return false;
+}
+
+/* The observer sees a new primary slightly late, so a node that leads just afterwards is no standby. Nor is a
+ * deposed primary that a fault keeps from noticing that. */
 static void find_servers(struct bounds_state *state) {
   assert(!state->last_servers);
   state->last_servers = json_object();
@@ -209,8 +218,9 @@ static void find_servers(struct bounds_state *state) {
     const char *primary =
         steady_primary(state, (struct availability_span){operation->invoke_time_ns,
                                                          operation->complete_time_ns + BOUNDS_SETTLE_NS});
-    if (*primary && operation->node != node_number_of(primary))
-      state->standbys_serve[workload_is_recorded_write(operation)] = true;
+    bool *serves = &state->standbys_serve[workload_is_recorded_write(operation)];
+    if (!*serves && *primary && operation->node != node_number_of(primary))
+      *serves = !is_near_fault(state->timeline, operation);
   }
 }
 

@@ -129,7 +129,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"request-timeout", FLAG_DURATION, &s->request_timeout_ns, "TIME",
        "time after which an operation's outcome counts as unknown (default 2s; 10s with --s3)", 1e7, 600e9},
       {"consistency", FLAG_STRING, &s->consistency_name, "LEVEL",
-       "the guarantee: " CONSISTENCY_NAMES " (default: from the system, or linearizable)", 0, 0},
+       "the guarantee: " CONSISTENCY_NAMES_OF_RUNS " (default: from the system, or linearizable)", 0, 0},
       {"settle", FLAG_DURATION, &s->settle_ns, "TIME",
        "idle time before the final read (default: the bound of stale, 5s for the other weaker levels)", 1e6,
        86400e9},
@@ -177,7 +177,8 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"time-budget", FLAG_DURATION, &s->time_budget_ns, "TIME", "time limit for the checker (default 60s)",
        1e6, 86400e9},
       {"memory-budget", FLAG_SIZE, &s->memory_budget, "SIZE",
-       "memory limit for the checker (default: half of the machine's memory)", 1 << 20, 1e15},
+       "memory limit for the checker (default: half of the memory, or of what ulimit and the cgroup allow)",
+       1 << 20, 1e15},
       RUNS_FLAG(&s->store),
       {"no-compress", FLAG_BOOL, &s->no_compress, NULL,
        "keep history.jsonl uncompressed (default: compress it to history.jsonl.zst after the "

@@ -82,8 +82,8 @@ void pack_readme(const char *run, bool with_data, struct bytes *page) {
   append_files(page, run);
   bytes_append_format(
       page, "\n%s\n",
-      with_data ? "nodes/*/data contains the masters' data, if the run kept it."
-                : "The masters' data (nodes/*/data) is not included: assay pack --with-data includes it.");
+      with_data ? "nodes/*/data contains the nodes' data, if the run kept it."
+                : "The nodes' data (nodes/*/data) is not included: assay pack --with-data includes it.");
   json_decref(test);
   json_decref(result);
 }

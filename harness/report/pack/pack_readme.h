@@ -16,7 +16,7 @@ extern const struct run_file run_files[19];
 json_t *pack_document(const char *run, const char *name);
 
 /* Appends the README for a run to `page`. Omits details if the run has no result or its documents cannot be
- * read. `with_data` means that the pack includes the masters' data. */
+ * read. `with_data` means that the pack includes the nodes' data. */
 void pack_readme(const char *run, bool with_data, struct bytes *page);
 
 #endif
