@@ -1,7 +1,7 @@
 /* adapter.h: runs external client programs for a system that has no built-in client.
  *
  * A program reads one operation per line on its standard input, as JSON, and writes one response per line to
- * its standard output (docs/reference/system-description.md). Each process stays connected to one node, so a
+ * its standard output (docs/reference/client-protocol.md). Each process stays connected to one node, so a
  * deposed leader keeps receiving requests. A process that exits, breaks the protocol or times out is
  * replaced. The requests that it has read get an unknown outcome. Requests that it has not read fail with
  * "no-client", because they cannot take effect.

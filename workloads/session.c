@@ -61,7 +61,7 @@ static int open_session_client(struct client_process *process, size_t client, bo
 
 static void on_broken(void *context, const char *why) {
   struct error error = {0};
-  error_set(&error, ERR_BAD_INPUT, "%s (see docs/reference/system-description.md for the protocol)", why);
+  error_set(&error, ERR_BAD_INPUT, "%s (see docs/reference/client-protocol.md for the protocol)", why);
   process_fail(context, EXIT_HARNESS, &error);
 }
 

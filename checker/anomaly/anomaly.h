@@ -1,4 +1,4 @@
-/* anomaly.h: the usual names of consistency violations. docs/reference/verdicts-and-results.md defines each
+/* anomaly.h: the usual names of consistency violations. docs/reference/anomalies.md defines each
  * of them. */
 #ifndef ASSAY_CHECKER_ANOMALY_ANOMALY_H
 #define ASSAY_CHECKER_ANOMALY_ANOMALY_H

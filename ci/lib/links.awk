@@ -55,7 +55,7 @@ kind == "links" {
     if (link ~ /^[a-z]+:/) continue
     path = link; sub(/#.*/, "", path)
     target = path == "" ? FILENAME : resolve(FILENAME, path)
-    if (FILENAME == "README.md") listed[target] = 1
+    if (FILENAME == "docs/README.md") listed[target] = 1
     if (!(target in exists)) report(FILENAME ":" FNR, "link to a missing file: " target)
     else if (link ~ /#/ && target ~ /\.md$/) {
       sub(/^[^#]*#/, "", link)
@@ -77,6 +77,6 @@ kind == "mentions" {
 
 END {
   for (page in exists)
-    if (page ~ /^docs\/.*\.md$/ && !(page in listed)) report("README.md", "does not list " page)
+    if (page ~ /^docs\/.*\.md$/ && page != "docs/README.md" && !(page in listed)) report("docs/README.md", "does not list " page)
   exit failed
 }

@@ -1,4 +1,4 @@
-"""The client: fill in connect() and perform(). docs/reference/system-description.md lists the functions of each model."""
+"""The client: fill in connect() and perform(). docs/reference/client-protocol.md lists the functions of each model."""
 
 import json
 import os

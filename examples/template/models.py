@@ -1,4 +1,4 @@
-"""The functions of each model, as docs/reference/system-description.md defines them. Your system needs only one of these.
+"""The functions of each model, as docs/reference/client-protocol.md defines them. Your system needs only one of these.
 
 Each takes the state of a key, which is None at first, and a request's `f` and `value`. It returns the new state and the result.
 """

@@ -26,7 +26,7 @@ struct explanation_source {
 int64_t explanation_zero_ns(const struct history *history, const struct timeline *timeline);
 
 /* Returns the explanation as a JSON object, which the caller json_decref()s;
- * docs/reference/verdicts-and-results.md describes its members. Returns NULL if no response in the
+ * docs/reference/results.md describes its members. Returns NULL if no response in the
  * counterexample names its node. Without a counterexample, returns NULL unless two nodes were primary in the
  * same term. */
 json_t *explanation_make(const struct explanation_source *source);

@@ -11,7 +11,7 @@
 struct operation_statistics {
   struct text name; /* operation name such as "rename", or the function of a call */
   int64_t ok, fail, info;
-  int64_t unsupported; /* failures that were "unsupported" (docs/reference/system-description.md) */
+  int64_t unsupported; /* failures that were "unsupported" (docs/reference/client-protocol.md) */
   int64_t unknown_since_ok;
   int64_t p50_ns, p99_ns, max_ns; /* latencies of the ok operations; 0 if there are none */
 };

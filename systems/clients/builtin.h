@@ -1,5 +1,5 @@
 /* builtin.h: the clients that ship with Assay. They use the same line protocol as any client program
- * (docs/reference/system-description.md), and serve many logical clients over one connection. */
+ * (docs/reference/client-protocol.md), and serve many logical clients over one connection. */
 #ifndef ASSAY_SYSTEMS_CLIENTS_BUILTIN_H
 #define ASSAY_SYSTEMS_CLIENTS_BUILTIN_H
 

@@ -1,7 +1,13 @@
 /* pacing.h: learns how long a system takes to fail over, and makes the faults of later runs that long.
  *
  * Stock timeouts range from a fraction of a second to a minute. The first run measures short ones. If it has
- * no failover, one long run, the probe, follows at once. */
+ * no failover, one long run, the probe, follows at once. Later runs hold their faults on the primary until
+ * the failover; a fault that cannot be held lasts a multiple of the measured time.
+ *
+ * Kills and pauses that cause no failover get their own probes later. A probe also comes at once if an
+ * isolated leader has acknowledged writes and none took over. Without the query `primary`, no fault can be
+ * held, so the first probe has several shorter ones. If the writes do not show the leader either, there is no
+ * probe, and the strategy stretches every second run that should cause a failover. */
 #ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_PACING_H
 #define ASSAY_HARNESS_CAMPAIGN_SEARCH_PACING_H
 

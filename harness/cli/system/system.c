@@ -154,7 +154,7 @@ static int run_fetch_script(const struct system_description *system, struct erro
   else if (!system_has_images(system))
     status = error_set(
         error, ERR_BAD_INPUT,
-        "the system %s has no fetch.sh and no image, so there is nothing to fetch; assay system list shows whether its packages are installed (docs/reference/system-description.md)",
+        "the system %s has no fetch.sh and no image, so there is nothing to fetch; assay system list shows whether its packages are installed (docs/reference/shipped-systems.md)",
         system->name);
   free(subject);
   free(script);
@@ -252,7 +252,7 @@ static int client_system_command(int argc, char **argv) {
           .summary =
               "Runs a built-in client. It reads requests as JSON lines from standard input, "
               "sends them to the node at\n"
-              "$HOST:$PORT and prints the responses (docs/reference/system-description.md). 'client builtin NAME' "
+              "$HOST:$PORT and prints the responses (docs/reference/client-protocol.md). 'client builtin NAME' "
               "in a description starts it.",
           .positional = "NAME",
           .values = {&settings.name},

@@ -11,7 +11,7 @@
 /* The entry for a command's flag list. `to` is a const char **. */
 #define JUNIT_FLAG(to)                                                                                       \
   ((struct flag){"junit", FLAG_STRING, to, "FILE",                                                           \
-                 "also write the results as JUnit XML (docs/reference/verdicts-and-results.md)", 0, 0})
+                 "also write the results as JUnit XML (docs/reference/results.md)", 0, 0})
 
 struct junit;
 

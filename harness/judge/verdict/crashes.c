@@ -73,7 +73,7 @@ static const char *action_at(const struct timeline *timeline, int64_t time_ns) {
 }
 
 /* Returns the name of the fault to which a crash is attributed, or NULL. The rules are in
- * docs/reference/verdicts-and-results.md. */
+ * docs/internals/judging.md. */
 static const char *cause_of(const struct settings *settings, const struct timeline *timeline,
                             const struct history *history, int32_t node, int64_t time_ns, const char *reason,
                             const struct last_crash *previous) {

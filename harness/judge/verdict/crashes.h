@@ -18,7 +18,7 @@ int32_t node_number_of(const char *node);
 /* Returns true if an operation began at the node at `from_ns` or later, and succeeded before `to_ns`. */
 bool node_served_between(const struct history *history, int32_t number, int64_t from_ns, int64_t to_ns);
 
-/* Returns the member "crashes" of result.json (docs/reference/verdicts-and-results.md). `history` may be
+/* Returns the member "crashes" of result.json (docs/reference/results.md). `history` may be
  * NULL. */
 json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
                      const struct history *history);

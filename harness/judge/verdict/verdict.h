@@ -42,7 +42,7 @@ struct run_evidence {
 /* Returns an error if the history ends with an S3 store refusing the credentials. */
 int verdict_check_credentials(const struct run_evidence *evidence, struct error *error);
 
-/* Returns result.json, with the members that docs/reference/verdicts-and-results.md guarantees and some
+/* Returns result.json, with the members that docs/reference/results.md guarantees and some
  * others. The caller must json_decref() it. */
 json_t *verdict_result(const struct run_evidence *evidence);
 

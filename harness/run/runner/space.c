@@ -1,5 +1,5 @@
 /* space.c: notices that the disk of the store, which also holds the nodes' data, has run out of space
- * (docs/reference/verdicts-and-results.md). */
+ * (docs/internals/judging.md). */
 #include <fnmatch.h>
 #include <fts.h>
 #include <stdlib.h>

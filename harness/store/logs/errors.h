@@ -6,7 +6,7 @@
 
 #include "base/base.h"
 
-/* Returns the member "log_errors" of a result (docs/reference/verdicts-and-results.md), or NULL with an error
+/* Returns the member "log_errors" of a result (docs/reference/results.md), or NULL with an error
  * if a log cannot be searched. `pattern` is an extended regular expression. */
 json_t *log_errors_find(const char *run, const char *pattern, struct error *error);
 

@@ -1,5 +1,5 @@
 /* client.c: the client of all servers. It speaks Assay's line protocol
- * (docs/reference/system-description.md) and executes one operation at a time. It has no time-out of its own:
+ * (docs/reference/client-protocol.md) and executes one operation at a time. It has no time-out of its own:
  * Assay replaces a client that hangs. */
 #include <fnmatch.h>
 #include <jansson.h>
