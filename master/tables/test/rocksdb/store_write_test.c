@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -172,38 +173,52 @@ Test(store_write, new_rows_are_written_once) {
 
 /* -- Killing the process --------------------------------------------------------------------------------- */
 
-/* Writes rounds until it is killed, and reports each durable round on the pipe. */
-static void write_for_ever(const char *directory, uint64_t round, int report_fd) {
-  struct row_store *store = open_store(directory);
-  while (store && write_round(store, round) && write(report_fd, &round, sizeof round) == sizeof round)
+/* Reads its first round from the socket. Writes rounds until it is killed, and reports each durable one. */
+static void write_for_ever(const char *directory, int fd) {
+  uint64_t round;
+  struct row_store *store = read(fd, &round, sizeof round) == sizeof round ? open_store(directory) : NULL;
+  while (store && write_round(store, round) && write(fd, &round, sizeof round) == sizeof round)
     round++;
   _exit(1);
 }
 
-static uint64_t kill_in_a_write(const char *directory, uint64_t first, useconds_t later) {
-  int report_fd[2];
-  uint64_t round = 0;
-  cr_assert_eq(pipe(report_fd), 0);
+struct writer {
+  pid_t pid;
+  int fd;
+};
+
+/* Call this before opening any store: a child would inherit RocksDB's thread pool without its threads. */
+static struct writer fork_writer(const char *directory) {
+  int ends[2];
+  cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
   const pid_t child = fork();
   cr_assert_geq(child, 0);
+  close(ends[child != 0]);
   if (child == 0)
-    write_for_ever(directory, first, report_fd[1]);
-  close(report_fd[1]);
-  cr_assert_eq(read(report_fd[0], &round, sizeof round), sizeof round);
+    write_for_ever(directory, ends[1]);
+  return (struct writer){child, ends[0]};
+}
+
+static uint64_t kill_in_a_write(struct writer writer, uint64_t round, useconds_t later) {
+  cr_assert_eq(write(writer.fd, &round, sizeof round), sizeof round);
+  cr_assert_eq(read(writer.fd, &round, sizeof round), sizeof round);
   usleep(later);
-  kill(child, SIGKILL);
-  waitpid(child, NULL, 0);
-  for (uint64_t next; read(report_fd[0], &next, sizeof next) == sizeof next;)
+  kill(writer.pid, SIGKILL);
+  waitpid(writer.pid, NULL, 0);
+  for (uint64_t next; read(writer.fd, &next, sizeof next) == sizeof next;)
     round = next;
-  close(report_fd[0]);
+  close(writer.fd);
   return round;
 }
 
 Test(store_write, killed_anywhere_it_shows_whole_writes) {
   char *directory = scratch_directory_make();
+  struct writer writers[12];
+  for (size_t i = 0; i < ARRAY_SIZE(writers); i++)
+    writers[i] = fork_writer(directory);
   uint64_t round = 0;
-  for (useconds_t later = 0; later < 12; later++) {
-    const uint64_t durable = kill_in_a_write(directory, round + 1, later * 1700);
+  for (useconds_t later = 0; later < ARRAY_SIZE(writers); later++) {
+    const uint64_t durable = kill_in_a_write(writers[later], round + 1, later * 1700);
     struct row_store *store = open_store(directory);
     cr_assert(store);
     round = count_rows(store, grown[0]).first_round;
