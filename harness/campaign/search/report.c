@@ -33,6 +33,8 @@ static void print_shrunk(FILE *out, const json_t *finding) {
   if (document_integer(shrunk, "tries", 0) > 0)
     fprintf(out, "; it recurred in %" PRId64 " of %" PRId64 " replays",
             document_integer(shrunk, "recurred", 0), document_integer(shrunk, "tries", 0));
+  else
+    fprintf(out, "; how often it recurs was not measured");
   fputc('\n', out);
 }
 
