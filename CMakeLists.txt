@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(assay VERSION 0.1.0 LANGUAGES C)
+project(assay VERSION 1.0.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_EXTENSIONS ON)
@@ -13,6 +13,7 @@ option(ASSAY_BUGS "Build the planted bugs of the bug catalogue into the master (
 option(ASSAY_BRANCHES "Instrument the master with branch coverage, for assay sim --corpus" OFF)
 option(ASSAY_COVERAGE "Instrument the master with line coverage, for ci/tools/coverage (clang only)" OFF)
 option(ASSAY_PACKAGE "Build for the Debian packages: hardened, without debug information or build paths" OFF)
+option(ASSAY_ARCHIVE "Build for the relocatable archive: like the packages, and with libraries in lib/assay/libraries" OFF)
 option(ASSAY_LTO "Use link-time optimisation for the simulator and the parser in assay (gcc release builds only)" ON)
 set(ASSAY_MASTER AUTO CACHE STRING "Build the reference master and the simulator: ON, OFF, or AUTO (if their libraries are installed)")
 set(ASSAY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, comma-separated")
@@ -29,7 +30,7 @@ if(ASSAY_SANITIZE)
     add_compile_options(-fno-sanitize=pointer-overflow)
   endif()
 endif()
-if(ASSAY_PACKAGE) # These are the flags of dpkg-buildflags with hardening=+all.
+if(ASSAY_PACKAGE OR ASSAY_ARCHIVE) # These are the flags of dpkg-buildflags with hardening=+all.
   set(CMAKE_C_FLAGS_RELEASE -O2)
   add_compile_options(-fstack-protector-strong -D_FORTIFY_SOURCE=2 -Wformat-security -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
   add_link_options(LINKER:-z,relro,-z,now)

@@ -10,7 +10,7 @@
  * "" if it is unknown. */
 const char *version_commit(void);
 
-/* When the only argument is --version or -V, prints "PROGRAM 0.1.0 (COMMIT)" and returns true. */
+/* When the only argument is --version or -V, prints "PROGRAM VERSION (COMMIT)" and returns true. */
 bool version_print_if_requested(const char *program, int argc, char **argv);
 
 #endif

@@ -1,6 +1,7 @@
 # The install rules. docs/how-to/install.md describes them for users, and debian/packages.cmake builds packages from them. The programs
 # locate each other, lib/assay and share/assay relative to their own path, so the layout below the prefix is fixed.
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+set(maintainer "The Assay authors <maintainers@assay.example>") # a placeholder: Debian's packages must have an address
 
 # assay_install(PART argument…) calls install(argument…) both for a plain `cmake --install` and for `--component PART`.
 function(assay_install part kind)
@@ -12,6 +13,19 @@ function(assay_install part kind)
   install(${kind} ${arg_UNPARSED_ARGUMENTS} ${patterns})
   install(${kind} ${arg_UNPARSED_ARGUMENTS} COMPONENT ${part} EXCLUDE_FROM_ALL ${patterns})
 endfunction()
+
+# The archive's programs find its libraries without a variable, which the system under test would inherit. Unlike DT_RUNPATH,
+# DT_RPATH also applies to the dependencies of those libraries, and precedes an LD_LIBRARY_PATH that is meant for that system.
+# The clock shim is loaded into that system, so it gets no such path and may need only glibc.
+if(ASSAY_ARCHIVE)
+  set_target_properties(${ASSAY_PROGRAMS} PROPERTIES INSTALL_RPATH $ORIGIN/../lib/assay/libraries)
+  set(programs ${ASSAY_PROGRAMS})
+  if(TARGET assay-clock-tracer)
+    set_target_properties(assay-clock-tracer PROPERTIES INSTALL_RPATH $ORIGIN/libraries)
+    list(APPEND programs assay-clock-tracer)
+  endif()
+  set_property(TARGET ${programs} APPEND PROPERTY LINK_OPTIONS LINKER:--disable-new-dtags)
+endif()
 
 assay_install(harness TARGETS ${ASSAY_CLOCK_PARTS} DESTINATION lib/assay)
 assay_install(harness DIRECTORY ${CMAKE_SOURCE_DIR}/examples ${CMAKE_SOURCE_DIR}/checker/examples DESTINATION share/assay
@@ -72,11 +86,10 @@ if(NOT ASSAY_PYTHON)
   message(FATAL_ERROR "python3 is missing, and is needed to generate the manual pages: run ci/setup")
 endif()
 add_custom_command(OUTPUT ${ASSAY_MANUAL}
-  COMMAND ${ASSAY_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${PROJECT_VERSION} ${generated}
-          ${ASSAY_PROGRAMS}
+  COMMAND ${ASSAY_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${PROJECT_VERSION} ${maintainer}
+          ${generated} ${ASSAY_PROGRAMS}
   COMMAND ${CMAKE_COMMAND} -E touch ${ASSAY_MANUAL}
   DEPENDS ${ASSAY_PROGRAMS} generate.py helps.py manual.py values.py completion.py completion.bash.in completion.zsh.in
-          debian/changelog
   VERBATIM)
 add_custom_target(assay-manual ALL DEPENDS ${ASSAY_MANUAL})
 add_dependencies(programs assay-manual)

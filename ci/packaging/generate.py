@@ -1,15 +1,18 @@
 """Generates the manual pages and the shell completion of every program from its --help output.
 
-    generate.py PROGRAMS VERSION OUT NAME...
+    generate.py PROGRAMS VERSION MAINTAINER OUT NAME...
 
-PROGRAMS is the folder that holds the programs NAME... OUT is recreated, with the changelog and a folder for each program.
+PROGRAMS is the folder that holds the programs NAME... OUT is recreated, with Debian's changelog and a folder for each program.
 """
 
 import gzip
-import re
+import os
 import shutil
+import subprocess
 import sys
-from email.utils import parsedate_to_datetime
+import time
+from datetime import datetime, timezone
+from email.utils import format_datetime
 from pathlib import Path
 
 import completion
@@ -26,11 +29,20 @@ def write(path: Path, text: str) -> None:
     path.write_bytes(gzip.compress(content, mtime=0) if path.suffix == ".gz" else content)
 
 
-def main(programs: Path, version: str, out: Path, names: list[str]) -> None:
-    changelog = (HERE / "debian/changelog").read_text(encoding="utf-8")
-    if not changelog.startswith(f"assay ({version}) "):
-        raise SystemExit(f"{HERE}/debian/changelog does not begin with version {version}: add an entry for it")
-    date = parsedate_to_datetime(re.findall(r"^ -- .*>  (.*)", changelog, re.MULTILINE)[0]).date().isoformat()
+def source_time() -> datetime:
+    """Returns $SOURCE_DATE_EPOCH, or else the time of the commit, or the present for sources without a history."""
+    seconds = os.environ.get("SOURCE_DATE_EPOCH", "")
+    if not seconds and shutil.which("git"):
+        seconds = subprocess.run(["git", "log", "-1", "--format=%ct"], cwd=HERE, capture_output=True, text=True).stdout
+    return datetime.fromtimestamp(int(seconds or time.time()), timezone.utc)
+
+
+def main(programs: Path, version: str, maintainer: str, out: Path, names: list[str]) -> None:
+    made = source_time()
+    date = made.date().isoformat()
+    changelog = (
+        f"assay ({version}) stable; urgency=medium\n\n  * Release {version}. The Git history lists the changes.\n\n"
+        f" -- {maintainer}  {format_datetime(made)}\n")
     source = HERE.parent.parent
     examples = sorted(str(path.parent.relative_to(source)) for path in source.glob("examples/*/system"))
     roots = [helps.read(programs, name) for name in names]
@@ -50,6 +62,6 @@ def main(programs: Path, version: str, out: Path, names: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 5:
+    if len(sys.argv) < 6:
         raise SystemExit(__doc__)
-    main(Path(sys.argv[1]), sys.argv[2], Path(sys.argv[3]), sys.argv[4:])
+    main(Path(sys.argv[1]), sys.argv[2], sys.argv[3], Path(sys.argv[4]), sys.argv[5:])
