@@ -28,7 +28,7 @@ inputs:
     description: Names of Assay's package lists to install as well, such as `etcd`.
     default: ""
   master:
-    description: Whether to build the reference master too, `true` or `false`. It needs libraft 0.22.1 and RocksDB.
+    description: Whether to build the reference master too, `true` or `false`. It needs libraft 0.22.1 and RocksDB, and is not in the archive.
     default: "false"
   prepare-runner:
     description: >-
@@ -64,10 +64,12 @@ runs:
   steps:
     # This step installs zstd. It must precede the cache steps, because the compressor is part of a cache's version.
     - id: setup
-      name: Check the inputs and install packages
+      name: Check the inputs, fetch the archive and install packages
       shell: bash
       run: exec "$GITHUB_ACTION_PATH/ci/action" setup
       env:
+        ACTION_REPOSITORY: ${{ github.action_repository }}
+        ACTION_REF: ${{ github.action_ref }}
         INPUT_SYSTEM: ${{ inputs.system }}
         INPUT_FOR: ${{ inputs.for }}
         INPUT_SEEDS: ${{ inputs.seeds }}
@@ -82,6 +84,7 @@ runs:
 
     - id: restore
       name: Restore the build
+      if: steps.setup.outputs.cache-key != ''
       uses: actions/cache/restore@v5
       with:
         path: ${{ steps.setup.outputs.prefix }}
@@ -97,7 +100,7 @@ runs:
 
     # actions/cache would save only at the end of a job that passes.
     - name: Save the build
-      if: steps.restore.outputs.cache-hit != 'true'
+      if: steps.setup.outputs.cache-key != '' && steps.restore.outputs.cache-hit != 'true'
       uses: actions/cache/save@v5
       with:
         path: ${{ steps.setup.outputs.prefix }}

@@ -7,6 +7,9 @@ sudo, sysctl, id, cmake and ci/setup are stand-ins that record their calls, so t
 """
 
 import contextlib
+import functools
+import hashlib
+import http.server
 import os
 import re
 import shutil
@@ -15,6 +18,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import threading
 import time
 import unittest
 from dataclasses import dataclass, field
@@ -26,6 +30,10 @@ try:
     import yaml
 except ImportError:
     print("skipped: python3-yaml is not installed (to enable: ci/setup workflows)")
+    sys.exit(77)
+
+if not shutil.which("curl"):
+    print("skipped: curl is not installed (to enable: ci/setup workflows)")
     sys.exit(77)
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -95,6 +103,8 @@ class ActionTest(unittest.TestCase):
         self.during_test = lambda process: None
         self.action = self.scratch / "action"
         shutil.copytree(ROOT / "ci", self.action / "ci")
+        (self.action / "CMakeLists.txt").write_text("project(assay VERSION 7.8.9 LANGUAGES C)\n")
+        self.github = {}
         write_script(self.action / "ci/setup", RECORD)
         for name, text in STAND_INS.items():
             write_script(self.scratch / "path" / name, text)
@@ -102,7 +112,7 @@ class ActionTest(unittest.TestCase):
     def use(self, inputs: dict[str, str], **variables: str) -> Job:
         """Runs the action on a fresh runner. Only the workspace and the cache persist between calls."""
         self.assertLessEqual(inputs.keys(), ACTION["inputs"].keys())
-        job = Job({f"inputs.{name}": inputs.get(name, spec["default"]) for name, spec in ACTION["inputs"].items()})
+        job = Job({f"inputs.{name}": inputs.get(name, spec["default"]) for name, spec in ACTION["inputs"].items()} | self.github)
         temp = self.scratch / "runner"
         shutil.rmtree(temp, ignore_errors=True)
         temp.mkdir()
@@ -349,6 +359,49 @@ class ActionTest(unittest.TestCase):
         self.assertIn("-DASSAY_MASTER=ON", self.use(inputs | {"master": "true"}).calls)
         (self.action / "new.c").touch()
         self.assertIn("cmake", self.use(inputs).calls)
+
+    def publish(self, program):
+        """Serves a release whose `assay` is the given script. Returns its folder and the runner's variables."""
+        name = f"assay-7.8.9-linux-{os.uname().machine}"
+        folder = self.scratch / "server/team/assay/releases/download/v7.8.9"
+        write_script(self.scratch / name / "bin/assay", program)
+        archive = Path(shutil.make_archive(str(folder / name), "gztar", self.scratch, name))
+        (folder / "SHA256SUMS").write_text(f"{hashlib.sha256(archive.read_bytes()).hexdigest()}  {archive.name}\n")
+        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=self.scratch / "server")
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), handler))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.github = {"github.action_repository": "team/assay", "github.action_ref": "v7.8.9"}
+        return folder, {"GITHUB_SERVER_URL": f"http://127.0.0.1:{server.server_port}"}
+
+    def assert_built(self, reason, variables, **inputs):
+        shutil.rmtree(self.scratch / "cache", ignore_errors=True)
+        job = self.use({"histories": str(EXAMPLES / "queue.jsonl")} | inputs, **variables)
+        self.assert_result(job, 0, "valid")
+        self.assertIn("cmake --build", job.calls)
+        self.assertNotRegex(job.calls, "assay check|--no-build")
+        self.assertIn(reason, job.log)
+        return job
+
+    def test_archive_is_used_only_for_its_tag(self):
+        _, variables = self.publish(RECORD + 'exec "$BIN/assay" "$@"')
+        job = self.use({"histories": str(EXAMPLES / "queue-twice.jsonl"), "packages": "etcd"}, **variables)
+        self.assert_result(job, 1, "invalid")
+        self.assertIn("setup --no-build etcd action\nassay check ", job.calls)
+        self.assertFalse((self.scratch / "cache").exists())
+        self.assertIn("-DASSAY_MASTER=ON", self.assert_built("", variables, master="true").calls)
+        for reference in ("main", "v7.8.8", "0" * 40):
+            self.github["github.action_ref"] = reference
+            self.assert_built("not used as @v7.8.9", variables)
+
+    def test_unusable_archive_gives_a_build(self):
+        folder, variables = self.publish(RECORD + "exit 127")
+        self.assert_built("does not run on this machine", variables)
+        for sums in ("", f"{'0' * 64}  {next(folder.glob('*.gz')).name}\n"):
+            (folder / "SHA256SUMS").write_text(sums)
+            self.assertNotIn("assay --version", self.assert_built("does not match its checksum", variables).calls)
+        next(folder.glob("*.gz")).unlink()
+        self.assert_built("cannot be downloaded", variables)
 
     def test_runner_is_changed_only_when_allowed(self) -> None:
         # The unknown flag ends `assay run` at once, after the preparation.

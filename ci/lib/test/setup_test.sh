@@ -179,6 +179,14 @@ test_ubuntu_with_a_virtual_and_a_missing_package() {
   expect 3 'eslint cannot be installed; the other packages are installed. To fix this, check that' "$setup" browser
 }
 
+test_no_build_installs_only_the_named_lists() {
+  debian_12 etcd-server
+  expect 0 '' "$setup" --no-build etcd
+  has etcd-server 1
+  has cmake ''
+  has librocksdb-dev ''
+}
+
 test_etcd_is_not_left_running() {
   debian_12 etcd-server
   expect 0 '' "$setup" --no-master etcd
