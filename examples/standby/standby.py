@@ -25,7 +25,7 @@ def call(host: str, request: dict[str, Any]) -> Any:
 
 
 def is_primary() -> bool:
-    return state["term"] % 2 == int(os.environ["ID"]) - 1
+    return int(state["term"]) % 2 == int(os.environ["ID"]) - 1
 
 
 def follow() -> None:
