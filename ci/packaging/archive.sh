@@ -48,9 +48,9 @@ make_archive() { # TREE FILE
 # Packs the source packages of the tree's libraries. apt keeps its indexes in a private folder, so that no root is needed.
 fetch_sources() { # TREE FOLDER FILE
   local state=$2.apt wanted
-  local apt=(apt-get -qq -o "Dir::Etc::SourceList=$state/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$state"
-    -o "Dir::Cache=$state" -o "APT::Sandbox::User=$(id -un)")
-  mkdir -p "$2" "$state/partial"
+  local apt=(apt-get -qq -o "Dir::Etc::SourceList=$state/sources.list" -o "Dir::Etc::SourceParts=$state/none"
+    -o "Dir::State::Lists=$state/lists" -o "Dir::Cache=$state" -o "APT::Sandbox::User=$(id -un)")
+  mkdir -p "$2" "$state/lists/partial" "$state/none"
   apt-get indextargets --format 'deb-src $(REPO_URI) $(RELEASE) $(COMPONENT)' 'Created-By: Packages' "Origin: $(dpkg-vendor --query Vendor)" |
     sort -u >"$state/sources.list"
   mapfile -t wanted < <(cut -d ' ' -f 3 "$1/share/doc/assay/libraries/index.txt" | sort -u)
