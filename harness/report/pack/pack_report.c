@@ -188,8 +188,10 @@ void pack_report(const char *run, const char *name, struct bytes *page) {
                                 pack_document(run, SYSTEM_OMITTED_FILE)};
   if (report.result) {
     const bool is_invalid = result_is_invalid(report.result);
+    const char *otherwise =
+        verdict_result_exit_code(report.result) == 0 ? "no violation was found" : "inconclusive";
     bytes_append_format(page, "# Result of a test with Assay: %s\n\n",
-                        is_invalid ? class_title(report.result).text : "no violation was found");
+                        is_invalid ? class_title(report.result).text : otherwise);
     append_paragraph(page, document_string(report.result, "sentence", ""));
     char *remarks = result_remarks(report.result, IS_HELD, ""), *state = NULL;
     for (char *line = strtok_r(remarks, "\n", &state); line; line = strtok_r(NULL, "\n", &state))

@@ -28,6 +28,10 @@ grep -rq secret unpacked && fail "the archive contains private keys"
 grep -qE "^Again     .*assay'? run .*--nemesis kill-one" "unpacked/$name/README" || fail "the README has no command to repeat the run: $(cat "unpacked/$name/README")"
 cmp "$run/history.jsonl.zst" "unpacked/$name/history.jsonl.zst" || fail "the packed history differs from the original"
 expect 0 'valid' "$assay" check "unpacked/$name"
+expect 0 'Assay: no violation was found' head -n 1 "unpacked/$name/REPORT.md"
+cp -a "$run" undecided && jq '.verdict = "unknown"' "$run/result.json" >undecided/result.json
+expect 0 '' "$assay" pack undecided --output undecided.tar.gz
+expect 0 'Assay: inconclusive' tar -xOf undecided.tar.gz --wildcards '*/REPORT.md'
 expect 0 '' "$ASSAY_BIN/assay-verify" "unpacked/$name/history.jsonl" "unpacked/$name/certificate"
 
 tar -tvzf "$name.tar.gz" | awk '$2 != "0/0"' | grep . && fail "the archive records the owner of the files"
