@@ -31,7 +31,8 @@ assay_script_test(systems-hdfs-retry COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/hd
 assay_script_test(systems-hdfs-observer COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/hdfs_observer_test.sh LABELS e2e TIMEOUT 1200)
 assay_fetched_test(jgroups-raft --nemesis none)
 assay_fetched_test(kafka --nemesis partition,kill)
-assay_fetched_test(ratis --nemesis partition,pause,kill)
+# At this rate no follower lacks 4096 entries, which can deadlock Ratis 3.1.3 (docs/reference/bugs-found.md).
+assay_fetched_test(ratis --nemesis partition,pause,kill --rate 100)
 set(s3_test ${CMAKE_CURRENT_SOURCE_DIR}/test/s3_stores_test.sh)
 assay_script_test(systems-s3-minio COMMAND ${s3_test} minio minio-server=2025.01.20 --leave-out list,delete LABELS e2e TIMEOUT 1200)
 assay_script_test(systems-s3-seaweedfs COMMAND ${s3_test} seaweedfs seaweedfs=4.18 LABELS e2e TIMEOUT 1200)

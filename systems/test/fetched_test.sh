@@ -17,4 +17,8 @@ if grep -q 'warning:' "$scratch/fetch.log"; then
   exit 1
 fi
 "$assay" system try "$system"
-"$assay" run --system "$system" --store "$scratch/store" "$@"
+if ! "$assay" run --system "$system" --store "$scratch/store" "$@"; then
+  echo "FAIL: the run is not valid. The logs of its nodes end with:"
+  find "$scratch/store" -path '*/nodes/*' -name log -type f -exec tail --verbose --lines=40 {} +
+  exit 1
+fi
