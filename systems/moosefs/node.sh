@@ -1,4 +1,4 @@
-#!/bin/sh
+# shellcheck shell=sh
 # Starts one node of MooseFS. CACHE=yes keeps the default caches of a mount, and SAVE=0 the default of the master, which answers
 # before it has written its change log.
 set -eu

@@ -21,12 +21,13 @@ expect 0 '' "${apt[@]}" install ./assay*.deb
 [ $failures -eq 0 ] || finish
 [ -z "$(find /etc/systemd -name 'assay*' 2>/dev/null)" ] || fail "installing has enabled a unit"
 
-step "an ordinary user gets a verdict, and the run creates files only in the store"
+step "an ordinary user gets a verdict, and the run creates no files but the store and the key that marks local runs"
 all_files >"$scratch/before"
 expect 0 Linearizable as_user assay run
 expect 0 '"provider": "netns"' as_user cat store/latest/test.json
 left=$(all_files | comm -13 "$scratch/before" - | grep -v '^/home/user/empty/store\(/\|$\)')
-[ -z "$left" ] || fail "the run has left $left"
+[ "$left" = "$(printf '/home/user/%s\n' .local .local/state .local/state/assay .local/state/assay/run-key)" ] ||
+  fail "beside the store, the run has left '$left'"
 
 step "the clock shim, workers, an example, the simulator, a pack"
 expect 0 '' as_user assay run --time 3 --seed 1 --rate 500 --availability off --workers 1 --nemesis clock-jump-forward --fault-interval 200ms \
@@ -45,11 +46,12 @@ examples=/usr/share/assay/examples
 expect 0 '' gcc "$examples/check_counter.c" $(pkg-config --cflags --libs assay-check) -o "$scratch/check_counter"
 expect 1 'not linearizable' "$scratch/check_counter" "$examples/counter-lost.edn"
 
-step "after a purge, nothing is left but the store"
+step "after a purge, nothing is left but the store and its key"
 install -d /etc/systemd/system/multi-user.target.wants # simulates systemctl enable
 ln -s /usr/lib/systemd/system/assay-master.service /etc/systemd/system/multi-user.target.wants/
 expect 0 '' "${apt[@]}" purge assay assay-master libassay-check-dev
-left=$(all_files | grep -i assay | grep -v "^/home/user/empty/store/\|^$here/"; grep assay /etc/passwd /etc/group
+left=$(all_files | grep -i assay | grep -v "^/home/user/empty/store/\|^/home/user/.local/state/assay\|^$here/"
+  grep assay /etc/passwd /etc/group
   grep -ls '^assay' /proc/[0-9]*/comm)
 [ -z "$left" ] || fail "there is still $left"
 [ -s /home/user/empty/store/latest/result.json ] || fail "the store is gone"
