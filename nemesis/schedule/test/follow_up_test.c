@@ -29,7 +29,7 @@ static void check_follow_up(const struct schedule *schedule, const struct aim *a
     cr_assert_eq(schedule->next_ns, schedule->present->installed_ns);
     for (size_t i = 0; i < 3; i++)
       cr_assert_eq(aim->targets[i] == schedule->present->aim.targets[i], aim->fault->backwards);
-    cr_assert(aim_get(aim, "offset_ms") == 36e6 || aim_get(aim, "rate") == 0.1);
+    cr_assert(aim_get(aim, "offset_ms") == 36e6 || aim_get(aim, "rate") == 0.01);
     ++*(aim->fault->backwards ? &tally->clocks_behind : &tally->clocks_ahead);
   } else if (schedule->present_count > 0) {
     cr_assert(faults_may_overlap(aim->fault, schedule->present->plan.fault));
