@@ -33,6 +33,14 @@ check 0 a '(needs a cluster: 5)' --no-clusters
 printf '```\nassay check history.edn\n```\n' >>"$scratch/page.md"
 check 1 a 'page.md: assay check history.edn' --no-clusters
 
+# No run of the stand-in writes a file, so each `cat` that is not skipped fails.
+printf '```\n%s\n```\n' 'assay run --system etcd --name a' 'cat store/search-etcd.json' >"$scratch/page.md"
+check 0 '' '(needs a cluster: 2)' --no-clusters
+check 0 '' '(tests another system: 2)' --no-other-systems
+check 1 a 'page.md: cat store/search-etcd.json'
+printf '```\n%s\n```\n' 'cat store/latest/missing' 'assay run --name b' 'cat store/search-assay.json' >>"$scratch/page.md"
+check 1 b '3 commands run, 2 failed, 2 skipped' --no-other-systems
+
 printf '```\nassay %s --violate\n```\n' 'run --system ./my-db' 'sim --fence names' 'sim --bug early-ack' explain >"$scratch/page.md"
 check 0 '' '4 commands run, 0 failed'
 [ -z "$(find "$scratch" -name evidence)" ] || fail "the scratch directory of a pass was kept"
