@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "nemesis/clock/page.h"
+#include "nemesis/schedule/fault.h"
 
 /* A new struct clock_line takes effect this long after it is computed, which is more than the writer usually
  * loses to preemption. */

@@ -27,8 +27,6 @@ struct clock_setting {
 
 #define CLOCK_RIGHT ((struct clock_setting){.offset_ns = 0, .rate = 1})
 #define CLOCK_OFFSET_MAX_NS (INT64_C(10) * 365 * 24 * 3600 * NS_PER_S)
-#define CLOCK_RATE_MIN 0.01
-#define CLOCK_RATE_MAX 100.0
 
 /* Returns ERR_BAD_INPUT, with the valid range, if the setting is out of range. */
 int clock_setting_check(const struct clock_setting *setting, struct error *error);

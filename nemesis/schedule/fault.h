@@ -6,6 +6,10 @@
 #include "nemesis/schedule/crash/place.h"
 #include "nemesis/schedule/faults.h"
 
+/* The range of the rate that a fault may give a clock, in clock seconds per true second. */
+#define CLOCK_RATE_MIN 0.01
+#define CLOCK_RATE_MAX 100.0
+
 /* The action that a fault performs, independent of its targets. */
 enum fault_kind {
   /* The simulator supports every kind before FAULT_KINDS_MODELLED. */

@@ -17,10 +17,6 @@ static bool can_follow(const struct fault *fault) {
   return strcmp(fault->description.name, "partition-one") == 0;
 }
 
-/* The lowest rate that a schedule may have. A lease often has under 100 ms left when a partition begins, and
- * must still be valid after the other nodes have elected a new leader. */
-#define SLOW_CLOCK_RATE 0.01
-
 /* A fast clock at the others is like a slow one at the holder, but takes far longer to heal. */
 static bool can_accompany(const struct fault *fault) {
   return fault->kind == FAULT_CLOCK_JUMP || (fault->kind == FAULT_CLOCK_DRIFT && fault->backwards);
@@ -143,7 +139,9 @@ int follow_up_aim_clock(const struct nemesis_plan *plan, const struct facts *fac
   const struct drawn_number *strength = &plan->fault->numbers[0];
   const int role = facts->role ? facts_find_role(facts, facts->role) : -1;
   *aim = (struct aim){.fault = plan->fault};
-  aim_set(aim, strength->name, strength->draw == DRAW_SLOWER ? SLOW_CLOCK_RATE : strength->high);
+  /* A slow clock gets the lowest rate: a lease often has under 100 ms left when a partition begins, and must
+   * still be valid after the other nodes have elected a new leader. */
+  aim_set(aim, strength->name, strength->draw == DRAW_SLOWER ? CLOCK_RATE_MIN : strength->high);
   for (size_t i = 0; i < facts->nodes; i++)
     aim->targets[i] =
         (plan->followed >> i & 1) && !facts->outside[i] && (role < 0 || facts->roles.of[i] == (size_t)role);

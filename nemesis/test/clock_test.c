@@ -7,6 +7,7 @@
 #include "nemesis/clock/host_clock.h"
 #include "nemesis/clock/page.h"
 #include "nemesis/clock/tracing.h"
+#include "nemesis/schedule/fault.h"
 #include "nemesis/test/inside.h"
 
 #define HOUR_NS (3600 * NS_PER_S)
