@@ -30,6 +30,12 @@ expect 3 'unreachable' "$assay" admin report --address "127.0.0.1:$base" --timeo
 
 # -- journal checkpoint
 before=$(admin report --json | jq '.nodes[2].snapshot_index')
+# An automatic snapshot may already cover the whole log, so node 3 needs a later entry.
+"$assay" fs mkdir /after-snapshot "${on[@]}" >/dev/null || fail "the write before the checkpoint failed"
+for _ in $(seq 50); do
+  [ "$(admin report --json | jq '.nodes[2].applied_index')" -gt "$before" ] && break
+  sleep 0.1
+done
 expect 0 'snapshot at index [1-9]' admin journal checkpoint --node 3
 for _ in $(seq 50); do
   after=$(admin report --json | jq '.nodes[2].snapshot_index')
