@@ -4,6 +4,9 @@ from . import facts
 from .scenarios.flags import FORWARDING
 from .session import ROOT, Session, commands, pinned, predecessors
 
+# Only Assay calls this command, inside a node.
+INTERNAL = ("assay system enter",)
+
 
 def coverage(session: Session) -> None:
     gaps = [f"{file.parent.name} is not in releases.txt" for file in ROOT.glob("*/flags.txt")
@@ -23,7 +26,7 @@ def coverage(session: Session) -> None:
             probed = {fact.split()[1].partition("=")[0] for fact in recorded.get(f"{command}: flags", ())} | {"--help"}
             if command not in FORWARDING:
                 gaps += [f"{release.name}: `{command} {flag}` is not probed" for flag in flags if flag not in probed]
-            if flags and command not in exits:
+            if flags and command not in exits and command not in INTERNAL:
                 gaps.append(f"{release.name}: no scenario pins an exit code of `{command}`")
             if "--json" in flags and f"{command} --json" not in with_json:
                 gaps.append(f"{release.name}: no scenario pins the output of `{command} --json`")

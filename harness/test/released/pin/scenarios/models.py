@@ -25,7 +25,8 @@ def _stored_histories(session: Session, release: Path) -> None:
     shutil.copytree(release / "histories", session.scratch / release.name)
     for line in (release / "histories/cases.txt").read_text().splitlines():
         case = f"{release.name}/{line}"
-        proof = "" if line.startswith("invariants/") else "--certificate proof"  # These levels have no certificate.
+        has_proof = not line.startswith(("invariants/", "logs/"))  # Those levels have no certificate.
+        proof = "--certificate proof" if has_proof else ""
         code = session.pin(case, "assay check", f"{case} --json --weaker-budget 0 {proof}", FINDINGS).code
         # A refusal must not become a fact, because a later reader may accept more.
         session.require(code in (0, 1) or not session.recording, f"`{case}` is neither valid nor invalid")

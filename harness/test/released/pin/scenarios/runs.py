@@ -79,6 +79,9 @@ def system_runs(session: Session) -> None:
     run = _run(session, "invalid system", f"{system} --nemesis none --online", ANSWERS="wrong")
     session.pin_names("files of an invalid run", run)
     session.pin("invalid run", "assay explain", run)
+    session.pin("invalid run", "assay judge", f"{run} --json", SUMMARY)
+    session.pin("a run's events", "assay mask", f"{run}/events.jsonl", Filter(only="^$"))
+    session.pin("absent file", "assay mask", "absent")
     session.pin("invalid run", "assay replay", f"{run} --store replayed --json", BRIEF_RESULT)
 
     _run(session, "vacuous system", f"{system} --schedule never.json", ANSWERS="correct")

@@ -5,7 +5,7 @@ import os
 import shutil
 
 from ..facts import Filter, missing, of_documents
-from ..session import Session
+from ..session import Session, commands
 from .runs import PAUSE, pin_junit
 from .systems import describe
 
@@ -13,7 +13,7 @@ from .systems import describe
 SEARCH = ("--for 2m --seeds 1..1 --nodes 1 --clients 1 --rate 300 --time 1s --final 100ms --floor 1 "
           "--request-timeout 10s --nemesis none")
 SUMMARY = Filter(untyped=r"\.(seconds|shrunk\.recurred|shrunk\.tries)", ignore=r"^\.faults_unavailable\W\S",
-                 enumerated=r"\.findings\[\]\.(class|known)")
+                 enumerated=r"^\.findings\[\]\.(class|known)")
 CONFIRMATION = Filter(only=r"^\.(fixed|risk|assumed_rate|tries_needed|class|recurred|tries) ", enumerated=r"^\.fixed")
 
 
@@ -27,11 +27,34 @@ def _search(session: Session, case: str, folder: str, answers: str, flags: str =
     return store
 
 
+def _shards(session: Session, folder: str) -> None:
+    """Pins a search that is divided into shards, and their merge."""
+    for shard in (1, 2):
+        search = SEARCH.replace("--seeds 1..1", "--seeds 1..2")
+        session.pin("shard", "assay run", f"{search} --system {folder} --shard {shard}/2 --store shard-{shard}",
+                    ANSWERS="correct", LOG=folder)
+    session.pin("all shards", "assay merge", "shard-1 shard-2 --json", SUMMARY)
+    session.pin("missing shard", "assay merge", "shard-1")
+
+
+def _known_log_error(session: Session) -> None:
+    """Pins a known finding of version 2, whose class is a pattern of a message."""
+    folder = describe(session, "logging", "nodes 1", "start echo ERROR cannot sync table users; exec sleep 600",
+                      "log-errors ERROR")
+    search = f"{SEARCH} --system {folder} --store logging-store"
+    session.pin("new log error", "assay run", search, ANSWERS="correct", LOG=folder)
+    session.write("patterns/a.json", '{"finding": 2, "class": "log error: ERROR cannot sync table *", "faults": []}')
+    session.pin("known log error", "assay run", f"{search} --known patterns", ANSWERS="correct", LOG=folder)
+
+
 def searches(session: Session) -> None:
     if not session.has("assay run", "--for"):
         return
     folder = describe(session, "scripted", "nodes 1", "version echo 1.0", "access open")
     _search(session, "valid search", folder, "correct")
+    if session.has("assay merge"):
+        _shards(session, folder)
+        _known_log_error(session)
     run = _search(session, "new finding", folder, "wrong") + "/latest"
     session.pin_file("finding.json", f"{run}/finding.json", Filter(enumerated=r"^\.(finding|class)"))
     (session.scratch / "scripted/known").mkdir()
@@ -64,6 +87,9 @@ def stored_searches(session: Session) -> None:
         summary = session.scratch / top / "store/search-scripted.json"
         stored = of_documents([json.loads(summary.read_text())], SUMMARY)
         search = f"{SEARCH} --system ./{top}/scripted --store {top}/store"
+        if "assay judge" in commands(release):
+            session.pin(case, "assay judge", f"{top}/store/latest --json", Filter(only=r"^\.(verdict|violation) "))
+            session.pin(f"continued {case}", "assay run", f"{search}-continued --continue {summary}")
         session.pin(case, "assay run", search)
         lost = missing(stored, of_documents([json.loads(summary.read_text())], SUMMARY))
         session.require(not lost, f"the summary differs from that of the {case}: {lost}")

@@ -27,6 +27,11 @@ MODEL_DESCRIPTION_LINES = (
     "client builtin s3 http://$HOST:$PORT/bucket\nmodel key-value", "client builtin posix mounts/$NAME\nmodel posix",
     "client builtin etcd\nmodel versioned-key-value", "nodes = 5", "nodes 5 # a comment", 'model "counter"',
     "setup true \\\n  continued", "consistency no-such-level")
+# The keys and values that were released together with `assay judge`. The last line is a control.
+OPERATOR_DESCRIPTION_LINES = (
+    "action compact true", "action compact true\nundo compact true", "add-member true\nremove-member true", "action-time 1m",
+    "clock shim", "clock tracer", "synced-start yes", "synced-start no", "model log", "model at-least-once-log",
+    "clock no-such-method")
 
 
 def describe(session: Session, folder: str, *lines: str) -> str:
@@ -87,6 +92,9 @@ def model_protocol(session: Session) -> None:
     if session.has("assay run", "--for"):
         _pin_client(session, "rw-register", ["model rw-register"], 600)
         for line in ("version echo 1.0", "access protected", "access open"):
+            _pin_description(session, line)
+    if session.has("assay judge"):
+        for line in OPERATOR_DESCRIPTION_LINES:
             _pin_description(session, line)
     folder = describe(session, "failover")
     session.must("assay client", f"--system {folder} --address 127.0.0.1:1 --address 127.0.0.1:2 --clients 1 --operations 20 "
