@@ -17,7 +17,16 @@ add_library(test-scratch-directory STATIC EXCLUDE_FROM_ALL test/scratch_director
 target_link_libraries(test-scratch-directory PUBLIC assay-base)
 add_library(test-counted-memory OBJECT EXCLUDE_FROM_ALL test/counted_memory.c)
 target_link_options(test-counted-memory INTERFACE LINKER:--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=free)
+if(CRITERION_LIBRARY)
+  # Its malloc() runs before the sanitizer has started, so it must not be instrumented. It must also end in a tail call, which
+  # needs -O2: the leak check recognises the dynamic linker's blocks by the caller of malloc().
+  add_library(test-fork-allocator OBJECT EXCLUDE_FROM_ALL test/fork_allocator.c)
+  target_compile_options(test-fork-allocator PRIVATE -fno-sanitize=all -O2)
+endif()
 
 foreach(name bytes pages random flags help file log machine printable disk_space sorted hash_table heap ddmin reap spawn secrets)
   assay_test(base-${name} test/${name}_test.c LINK assay-base)
 endforeach()
+if(ASSAY_SANITIZE MATCHES address)
+  assay_test(base-fork_allocator test/fork_allocator_test.c)
+endif()

@@ -91,6 +91,9 @@ function(assay_test name)
   else()
     target_link_libraries(test-${name} PRIVATE test-late-failures ${arg_LINK} ${CRITERION_LIBRARY})
   endif()
+  if(ASSAY_SANITIZE MATCHES address) # Without this, Criterion can deadlock when it starts a case.
+    target_link_libraries(test-${name} PRIVATE test-fork-allocator)
+  endif()
   target_link_libraries(test-${name} PRIVATE test-scratch-directory)
   set_target_properties(test-${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   # Only the oracles of these folders compute for longer than it takes to optimise them.
