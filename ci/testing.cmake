@@ -26,15 +26,17 @@ endif()
 
 # assay_script_test(NAME COMMAND word... [TIMEOUT seconds] [LABELS label...]) declares a test that runs any command. Exit code
 # 77 means that the test was skipped. The timeout only stops a test that hangs, so it must be three times what the test takes
-# on a busy machine. Sanitizers triple it again.
+# on a busy machine. Sanitizers and the debug build triple it again. TIMEOUT applies only in the full and the nightly tier.
 function(assay_script_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;LABELS")
   set(tier quick)
   if(DEFINED ASSAY_TIER_OF_${name})
     set(tier ${ASSAY_TIER_OF_${name}})
   endif()
-  if(NOT arg_TIMEOUT AND tier STREQUAL quick)
-    set(arg_TIMEOUT 300)
+  # A quick test takes at most 20 seconds, and twice that on a busy machine. It ignores TIMEOUT, because callers such as
+  # assay_e2e_test() pass one value for tests of all tiers.
+  if(tier STREQUAL quick)
+    set(arg_TIMEOUT 120)
   elseif(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 900)
   endif()
@@ -42,11 +44,12 @@ function(assay_script_test name)
   if(DEFINED ASSAY_TENTHS_OF_${name})
     set(tenths ${ASSAY_TENTHS_OF_${name}})
   endif()
-  if(ASSAY_SANITIZE)
+  # The checker's property tests compute several times as long under a sanitizer or without optimisation.
+  if(ASSAY_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL Debug)
     math(EXPR arg_TIMEOUT "3 * ${arg_TIMEOUT}")
-    if(tenths LESS 5)
-      math(EXPR tenths "2 * ${tenths}")
-    endif()
+  endif()
+  if(ASSAY_SANITIZE AND tenths LESS 5)
+    math(EXPR tenths "2 * ${tenths}")
   endif()
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
   if(ASSAY_EARLY_${name}) # The tests that take longest start first.
