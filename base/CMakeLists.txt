@@ -1,6 +1,6 @@
 add_library(assay-base STATIC error.c log.c random.c time.c bytes.c pages.c file.c flags.c machine.c manual/help.c manual/manual.c printable.c disk_space.c process/reap.c process/spawn.c process/status.c
   containers/hash_table.c containers/heap.c containers/region.c containers/sorted.c containers/ddmin.c containers/words.c
-  secrets/recognise.c secrets/secrets.c)
+  secrets/arguments.c secrets/recognise.c secrets/secrets.c secrets/shape.c secrets/usages.c)
 target_link_libraries(assay-base PUBLIC PkgConfig::libxxhash m)
 
 # The version is a separate library, so that a new commit relinks the programs but not every test.

@@ -6,10 +6,11 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/secrets/arguments.h"
+#include "base/secrets/shape.h"
+#include "base/secrets/usages.h"
 
 #define WORD_MAX 12 /* The longest ordinary word */
-#define VALUE_MAX 8192
-#define LINE_SEARCHED_MAX 400
 
 #define SETTINGS                                                                                             \
   "*_@(file|path|dir|name|user|mode|type|check|policy|backend|encryption|ttl|timeout|url|endpoint)"
@@ -18,10 +19,6 @@ static bool matches(const char *pattern, struct text text) {
   char copy[100];
   return text.size < sizeof copy && snprintf(copy, sizeof copy, "%.*s", (int)text.size, text.data) >= 0 &&
          fnmatch(pattern, copy, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
-}
-
-static bool is_one_of(char byte, const char *set) {
-  return byte != '\0' && strchr(set, byte);
 }
 
 static size_t count_if(struct text text, int (*test)(int)) {
@@ -45,24 +42,44 @@ static bool ends_with(struct text name, struct text ending) {
   return ending.size == 0 || name.size == 0 || ispunct((unsigned char)name.data[name.size - 1]);
 }
 
-/* Every word of a log gets here, which is too much for fnmatch(). */
+static const struct text passwords[] = {
+    TEXT("password"),   TEXT("passwd"),    TEXT("passphrase"), TEXT("secret"),  TEXT("requirepass"),
+    TEXT("masterauth"), TEXT("storepass"), TEXT("keypass"),    TEXT("sshpass"), TEXT("dbpass"),
+    TEXT(" pwd"),       TEXT(" pw"),       TEXT(" pass")};
+static const struct text tokens[] = {TEXT("token"),      TEXT("credential"), TEXT("credentials"),
+                                     TEXT("apikey"),     TEXT("accesskey"),  TEXT("secretkey"),
+                                     TEXT("privatekey"), TEXT("authkey"),    TEXT(" bearer")};
+
+/* Every word of a log is looked up. For its last two bytes, these have a bit for each label that ends so. */
+static uint16_t passwords_by_ending[1 << 10], tokens_by_ending[1 << 10];
+static_assert(ARRAY_SIZE(passwords) <= 16 && ARRAY_SIZE(tokens) <= 16, "each label has a bit");
+
+static size_t hash_of_ending(struct text name) {
+  assert(name.size >= 2);
+  return ((uint8_t)name.data[name.size - 2] & 31U) << 5 | ((uint8_t)name.data[name.size - 1] & 31U);
+}
+
+__attribute__((constructor)) static void index_labels(void) {
+  for (size_t i = 0; i < ARRAY_SIZE(passwords); i++)
+    passwords_by_ending[hash_of_ending(passwords[i])] |= (uint16_t)(1U << i);
+  for (size_t i = 0; i < ARRAY_SIZE(tokens); i++)
+    tokens_by_ending[hash_of_ending(tokens[i])] |= (uint16_t)(1U << i);
+}
+
+static bool ends_with_any(struct text name, const struct text *labels, unsigned candidates) {
+  for (; candidates != 0; candidates &= candidates - 1)
+    if (ends_with(name, labels[__builtin_ctz(candidates)]))
+      return true;
+  return false;
+}
+
 static enum secret_kind kind_of_label(struct text name) {
-  static const struct text passwords[] = {TEXT("password"),  TEXT("passwd"),      TEXT("passphrase"),
-                                          TEXT("secret"),    TEXT("requirepass"), TEXT("masterauth"),
-                                          TEXT("storepass"), TEXT("sshpass"),     TEXT("dbpass"),
-                                          TEXT(" pwd"),      TEXT(" pw"),         TEXT(" pass")};
-  static const struct text tokens[] = {TEXT("token"),      TEXT("credential"), TEXT("credentials"),
-                                       TEXT("apikey"),     TEXT("accesskey"),  TEXT("secretkey"),
-                                       TEXT("privatekey"), TEXT("authkey"),    TEXT(" bearer")};
   if (name.size <= strlen("PWD") || text_begins(name, text_of("--no-")))
     return SECRET_NONE;
-  for (size_t i = 0; i < ARRAY_SIZE(passwords); i++)
-    if (ends_with(name, passwords[i]))
-      return SECRET_PASSWORD;
-  for (size_t i = 0; i < ARRAY_SIZE(tokens); i++)
-    if (ends_with(name, tokens[i]))
-      return SECRET_TOKEN;
-  return SECRET_NONE;
+  const size_t ending = hash_of_ending(name);
+  if (ends_with_any(name, passwords, passwords_by_ending[ending]))
+    return SECRET_PASSWORD;
+  return ends_with_any(name, tokens, tokens_by_ending[ending]) ? SECRET_TOKEN : SECRET_NONE;
 }
 
 enum secret_kind secret_kind_of_variable(struct text name) {
@@ -91,51 +108,14 @@ bool secret_is_possible(struct text value, enum secret_kind kind) {
     snprintf(top, sizeof top, "%.*s", (int)(slash - value.data), value.data);
   return kind != SECRET_NONE && value.size >= SECRET_SIZE_MIN && !(slash && file_exists(top)) &&
          !text_begins(value, text_of(SECRET_MASK)) &&
-         (kind == SECRET_PASSWORD || !secret_is_ordinary(value)) &&
-         !matches(
-             "@(./*|true|false|none|null|auto|default|enabled|disabled|required|password|secret|admin|root|guest|test|user|"
-             "assay|*assay-test|postgres|mysql|mariadb|redis|cassandra|neo4j)",
-             value);
+         (kind == SECRET_PASSWORD || !secret_is_ordinary(value)) && !text_begins(value, text_of("./")) &&
+         !shape_is_well_known(value);
 }
 
 /* ---- Labelled values ---- */
 
-struct scan {
-  const char *begin, *end;
-  enum secret_source source;
-};
-
-static char byte_at(const struct scan *scan, const char *at) {
-  return (char)(at >= scan->begin && at < scan->end ? *at : '\n');
-}
-
-static const char *skip(const struct scan *scan, const char *at, const char *set) {
-  while (is_one_of(byte_at(scan, at), set))
-    at++;
-  return at;
-}
-
-/* Also ends at a control character. */
-static struct text until(const struct scan *scan, const char *from, const char *set) {
-  const char *at = from;
-  while (at - from < VALUE_MAX && (unsigned char)byte_at(scan, at) >= ' ' && !is_one_of(*at, set))
-    at++;
-  return text_make(from, (size_t)(at - from));
-}
-
-static struct text line_before(const struct scan *scan, const char *end) {
-  const char *at = end;
-  while (end - at < LINE_SEARCHED_MAX && byte_at(scan, at - 1) != '\n')
-    at--;
-  return text_make(at, (size_t)(end - at));
-}
-
-static int is_quote(int byte) {
-  return byte == '"' || byte == '\'';
-}
-
 static struct text bare_value(const struct scan *scan, const char *at) {
-  struct text value = until(scan, at, " \"'\\<"), first = until(scan, at, " \"'\\<,;&");
+  struct text value = scan_until(scan, at, " \"'\\<"), first = scan_until(scan, at, " \"'\\<,;&");
   if (memchr(at + first.size, '=', value.size - first.size))
     value = first;
   while (value.size > 0 && is_one_of(at[value.size - 1], ",;)]}"))
@@ -149,38 +129,51 @@ static bool is_reference(struct text value, enum secret_source source) {
   snprintf(name, sizeof name, "%.*s", (int)value.size, value.data);
   return is_one_of(name[0], "$%<[{(`?=+-") || getenv(name) || text_begins(value, text_of("ASSAY_")) ||
          (source == IN_CODE && strchr(name, '{')) ||
-         (source != IN_LOG &&
+         ((source == IN_CODE || source == IN_CONFIGURATION) &&
           fnmatch("@(*$[{(]*|*$[A-Z][A-Z_]*|+([a-z_.])[[]*|+([a-z_.])\\(*)", name, FNM_EXTMATCH) == 0);
 }
 
+bool scan_offer(const struct scan *scan, struct text value, enum secret_kind kind) {
+  if (!secret_is_possible(value, kind) || is_reference(value, scan->source))
+    return false;
+  assert(value.data >= scan->begin && value.data + value.size <= scan->end);
+  scan->found(scan->context, value, kind);
+  return true;
+}
+
 /* A log also has prose, such as "bad token: expired". */
-static bool is_value_in_log(struct text value, enum secret_kind kind, bool may_be_prose) {
+static bool is_value_in_log(const struct scan *scan, struct text value, enum secret_kind kind,
+                            bool may_be_prose) {
+  if (kind == SECRET_PASSWORD && !may_be_prose)
+    return true;
+  if (kind == SECRET_PASSWORD && count_if(value, isspace) > 0)
+    return false;
   if (kind == SECRET_PASSWORD)
-    return !may_be_prose || (!secret_is_ordinary(value) && count_if(value, isspace) == 0);
+    return secret_is_ordinary(value) ? !shape_is_prose(scan, value) : !shape_is_message_word(value);
   return value.size >= WORD_MAX && count_if(value, isspace) == 0 &&
          (count_if(value, isdigit) > 0 || (!may_be_prose && count_if(value, isupper) > 0));
 }
 
 /* Returns the byte that assigns the value, a blank if there is only that, or 0. Advances *at to the value. */
 static char take_sign(const struct scan *scan, struct text label, const char **at) {
-  const char *start = *at, *place = skip(scan, start, " \t");
+  const char *start = *at, *place = scan_skip(scan, start, " \t");
   if (scan->source == IN_CODE && scan->end - place > 7 && memcmp(place, ": str =", 7) == 0)
     place += strlen(": str ");
-  const char sign = byte_at(scan, place);
+  const char sign = scan_byte(scan, place);
   const bool is_default = sign == ',' && scan->source == IN_CODE &&
-                          matches("*@(getenv|environ.get)[(]?", line_before(scan, label.data));
+                          matches("*@(getenv|environ.get)[(]?", scan_line_before(scan, label.data));
   *at = place;
-  if (!is_one_of(sign, ":=") && !is_default && !(sign == '>' && byte_at(scan, label.data - 1) == '<'))
+  if (!is_one_of(sign, ":=") && !is_default && !(sign == '>' && scan_byte(scan, label.data - 1) == '<'))
     return place > start ? ' ' : '\0';
-  *at = skip(scan, place + 1, sign == ':' ? "-=" : ""); /* ${PASSWORD:-default} */
-  if (is_one_of(sign, ":,") || place > start)           /* In `password= user=a`, the value is empty. */
-    *at = skip(scan, *at, " \t");
+  *at = scan_skip(scan, place + 1, sign == ':' ? "-=" : ""); /* ${PASSWORD:-default} */
+  if (is_one_of(sign, ":,") || place > start)                /* In `password= user=a`, the value is empty. */
+    *at = scan_skip(scan, *at, " \t");
   return sign;
 }
 
 /* Returns the rest of a line of YAML, without its comment. */
 static struct text rest_of_line(const struct scan *scan, const char *at) {
-  struct text value = until(scan, at, "");
+  struct text value = scan_until(scan, at, "");
   const char *comment = memmem(at, value.size, " #", 2);
   value.size = comment ? (uint32_t)(comment - at) : value.size;
   while (value.size > 0 && is_one_of(at[value.size - 1], " ,;"))
@@ -189,63 +182,116 @@ static struct text rest_of_line(const struct scan *scan, const char *at) {
 }
 
 static struct text value_after(const struct scan *scan, struct text label, enum secret_kind kind) {
-  const struct text before = line_before(scan, label.data), none = {0};
-  const char *at = skip(scan, label.data + label.size, "\\\"']");
+  const struct text before = scan_line_before(scan, label.data), none = {0};
+  const char *at = scan_skip(scan, label.data + label.size, "\\\"']");
   const bool is_label_quoted = at > label.data + label.size;
   const bool is_in_string = !is_label_quoted && count_if(before, is_quote) % 2 == 1;
   const bool is_setting = scan->source == IN_CONFIGURATION && count_if(before, isspace) == before.size;
   const char sign = take_sign(scan, label, &at),
-             *quote = skip(scan, at, scan->source == IN_CODE ? "\\br" : "\\");
-  const bool is_quoted = is_quote(byte_at(scan, quote));
+             *quote = scan_skip(scan, at, scan->source == IN_CODE ? "\\br" : "\\");
+  const bool is_quoted = is_quote(scan_byte(scan, quote));
   if (sign == '\0' || (is_label_quoted && (sign == ' ' || !is_quoted)) ||
       (scan->source == IN_CODE && !is_quoted && !is_in_string))
     return none;
   if (is_quoted &&
-      is_one_of(byte_at(scan, quote + 1), " ,:;)]}.")) /* The quote ends a string such as "password: ". */
+      is_one_of(scan_byte(scan, quote + 1), " ,:;)]}.")) /* The quote ends a string such as "password: ". */
     return none;
   struct text value = is_setting && sign == ':' ? rest_of_line(scan, at) : bare_value(scan, at);
+  if (text_equal(value, text_of("PASSWORD("))) /* SET PASSWORD = PASSWORD('V') */
+    return none;
   if (is_quoted)
-    value = until(scan, quote + 1, *quote == '"' ? "\"\\" : "'\"\\");
+    value = scan_until(scan, quote + 1, *quote == '"' ? "\"\\" : "'\"\\");
   const bool is_directive =
-      sign == ' ' && (matches("@(--*|requirepass|masterauth|bearer|basic)", label) ||
+      sign == ' ' && (matches("@(-*|requirepass|masterauth|bearer|basic)", label) ||
                       (is_setting && rest_of_line(scan, at).size <= value.size + 2 * is_quoted));
   if (sign == ' ' && !is_directive && !(is_quoted && kind == SECRET_PASSWORD))
     return none;
   if (scan->source != IN_LOG && memchr(before.data, '#', before.size) && secret_is_ordinary(value))
     return none; /* A word of a comment */
   const bool may_be_prose = sign != '=' && !is_label_quoted && !is_directive;
-  return (scan->source != IN_LOG && !is_in_string) || is_value_in_log(value, kind, may_be_prose) ? value
-                                                                                                 : none;
+  return (scan->source != IN_LOG && !is_in_string) || is_value_in_log(scan, value, kind, may_be_prose) ? value
+                                                                                                       : none;
 }
 
 static struct text password_of_url(const struct scan *scan, const char *at) {
-  const struct text authority = until(scan, at, " /\"'\\,");
+  const struct text authority = scan_until(scan, at, " /\"'\\,");
   const char *colon = memchr(at, ':', authority.size), *end = memrchr(at, '@', authority.size);
   return colon && end && colon < end ? text_make(colon + 1, (size_t)(end - colon - 1)) : text_of(NULL);
 }
 
-struct text secret_next_labelled(struct text text, size_t *offset, enum secret_source source) {
-  while (*offset < text.size) {
-    const struct scan scan = {text.data, text.data + text.size, source};
-    const char *start = text.data + *offset, *at = start;
-    while (at < scan.end && (isalnum((unsigned char)*at) || *at == '_' || *at == '-' || *at == '.'))
-      at++;
-    const struct text label = text_make(start, (size_t)(at - start));
-    const bool is_url = scan.end - at > 3 && memcmp(at, "://", 3) == 0;
-    enum secret_kind kind = is_url ? SECRET_PASSWORD : kind_of_label(label);
-    if (text_equal(label, text_of("Basic")))
-      kind = SECRET_TOKEN;
-    else if (text_equal(label, text_of("BY")) && matches("*identified ", line_before(&scan, start)))
-      kind = SECRET_PASSWORD;
-    *offset += label.size + 1;
-    if (kind == SECRET_NONE)
-      continue;
-    const struct text value = is_url ? password_of_url(&scan, at + 3) : value_after(&scan, label, kind);
-    if (secret_is_possible(value, kind) && !is_reference(value, source)) {
-      *offset = (size_t)(value.data - text.data) + value.size;
-      assert(*offset <= text.size);
-      return value;
-    }
+/* Returns the password after a user's name and its colon, as in app:V@tcp(db) or admin:V. */
+static struct text password_of_user(const struct scan *scan, struct text user) {
+  const struct text value = scan_until(scan, user.data + user.size + 1, " \"'\\,;@<)]}");
+  const char *end = value.data + value.size;
+  const struct text rest = text_make(end, (size_t)(scan->end - end));
+  /* MySQL's driver for Go */
+  if (text_begins(rest, text_of("@tcp(")))
+    return value;
+  if (!shape_is_random(value))
+    return text_of(NULL);
+  /* After another word, a random value may be an id. */
+  const bool is_login = text_begins(rest, text_of("@")) || matches("@(user|admin|root|default)", user);
+  return is_login && scan->source != IN_HISTORY ? value : text_of(NULL);
+}
+
+/* Returns the value in a list such as ["--password", "V"], or in PASSWORD('V'). */
+static struct text value_in_list(const struct scan *scan, struct text label, enum secret_kind kind) {
+  const char *end = label.data + label.size;
+  const char next = scan_byte(scan, end);
+  const bool is_call = next == '(' && text_equal(label, text_of("PASSWORD"));
+  const bool is_item = is_one_of(next, "\\\"',") && matches("@(-*|requirepass|masterauth)", label);
+  struct arguments arguments = {scan, end, end};
+  struct argument argument;
+  if (!(is_call || is_item) || !arguments_next(&arguments, &argument) || !argument.is_literal)
+    return text_of(NULL);
+  const struct text value = argument_value(argument, 0);
+  if (is_call && !argument.is_quoted)
+    return text_of(NULL);
+  return is_value_in_log(scan, value, kind, !argument.is_quoted) ? value : text_of(NULL);
+}
+
+/* Offers the value that the word labels. Returns the place at which the search continues. */
+static const char *take_labelled(const struct scan *scan, struct text word) {
+  const char *end = word.data + word.size;
+  if (scan->end - end > 3 && memcmp(end, "://", 3) == 0) {
+    const struct text password = password_of_url(scan, end + 3);
+    return scan_offer(scan, password, SECRET_PASSWORD) ? password.data + password.size : end;
   }
-  return text_of(NULL);
+  /* A time of day also has colons. */
+  if (scan_byte(scan, end) == ':' && isalpha((unsigned char)word.data[0])) {
+    const struct text password = password_of_user(scan, word);
+    if (password.size > 0 && scan_offer(scan, password, SECRET_PASSWORD))
+      return password.data + password.size;
+  }
+  const enum secret_kind kind = text_equal(word, text_of("Basic")) ? SECRET_TOKEN : kind_of_label(word);
+  if (kind == SECRET_NONE || scan->source == IN_HISTORY)
+    return end;
+  struct text value = value_after(scan, word, kind);
+  if (value.size == 0)
+    value = value_in_list(scan, word, kind);
+  return scan_offer(scan, value, kind) ? value.data + value.size : end;
+}
+
+static bool is_in_word(char byte) {
+  static const bool table[UINT8_MAX + 1] = {['0' ... '9'] = true, ['A' ... 'Z'] = true, ['a' ... 'z'] = true,
+                                            ['_'] = true,         ['-'] = true,         ['.'] = true};
+  return table[(unsigned char)byte];
+}
+
+void secret_find_all(struct text text, enum secret_source source, secret_found_fn *found, void *context) {
+  if (text.size == 0)
+    return;
+  const struct scan scan = {text.data, text.data + text.size, source, found, context};
+  for (const char *at = scan.begin; at < scan.end;) {
+    const char *start = at;
+    while (at < scan.end && is_in_word(*at))
+      at++;
+    if (at == start) {
+      at++;
+      continue;
+    }
+    const struct text word = text_make(start, (size_t)(at - start));
+    usages_find(&scan, word);
+    at = take_labelled(&scan, word);
+  }
 }

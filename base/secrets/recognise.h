@@ -19,10 +19,14 @@ bool secret_is_ordinary(struct text value);
 /* Returns false for a switch, a well-known default, a path and a mask. */
 bool secret_is_possible(struct text value, enum secret_kind kind);
 
-enum secret_source { IN_LOG, IN_CONFIGURATION, IN_CODE };
+/* The labels in a history may be those of its data, so only its commands and URLs count. */
+enum secret_source { IN_LOG, IN_CONFIGURATION, IN_CODE, IN_HISTORY };
 
-/* Returns the next secret that the text labels, as in password=VALUE or ://user:VALUE@, and advances *offset.
- * At the end, the result has no data. */
-struct text secret_next_labelled(struct text text, size_t *offset, enum secret_source source);
+/* `value` is a part of the text, which the function may overwrite. */
+typedef void secret_found_fn(void *context, struct text value, enum secret_kind kind);
+
+/* Calls `found`, in no particular order, for each secret that has a label, as in password=VALUE, or the place
+ * of a password, as in ://user:VALUE@ or mysql -pVALUE. */
+void secret_find_all(struct text text, enum secret_source source, secret_found_fn *found, void *context);
 
 #endif

@@ -6,11 +6,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/secrets/shape.h"
+
 #define FILE_VERSION 1
 #define FILE_SIZE_MAX (1 << 20)
 #define CODE_SIZE_MAX 20
 #define PART_SIZE_MIN 12
 #define EMBEDDED_SIZE_MIN 8 /* A shorter secret is masked only as a whole word. */
+#define DISTINCT_WORD_SIZE_MIN 6
+/* A log adds values up to these numbers of fingerprints, of which a value has about four. */
+#define LOGGED_TOKENS_MAX 1024
+#define LOGGED_PASSWORDS_MAX 4096
 
 struct fingerprint {
   uint32_t size, head, hash;
@@ -27,24 +33,59 @@ static uint32_t hash_of(const struct secrets *secrets, const char *text, size_t 
   return (uint32_t)checksum_fold(secrets->salt, text, size);
 }
 
+static struct fingerprint fingerprint_of(const struct secrets *secrets, struct text value,
+                                         enum mask_scope scope) {
+  return (struct fingerprint){value.size, head_of(secrets, value.data),
+                              hash_of(secrets, value.data, value.size), (uint8_t)scope};
+}
+
+static bool precedes(const struct fingerprint *a, const struct fingerprint *b) {
+  if (a->head != b->head)
+    return a->head < b->head;
+  if (a->size != b->size)
+    return a->size < b->size;
+  return a->hash < b->hash;
+}
+
+/* Returns the index of the first fingerprint that does not precede this one. */
+static size_t place_of(const struct secrets *secrets, struct fingerprint print) {
+  size_t low = 0, high = secrets->count;
+  while (low < high) {
+    const size_t middle = low + (high - low) / 2;
+    if (precedes(&secrets->all[middle], &print))
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return low;
+}
+
+/* Returns the set's entry for the same value, or NULL. */
+static struct fingerprint *find(const struct secrets *secrets, struct fingerprint print) {
+  const size_t place = place_of(secrets, print);
+  return place < secrets->count && !precedes(&print, &secrets->all[place]) ? &secrets->all[place] : NULL;
+}
+
 /* ---- Adding ---- */
 
 static void insert(struct secrets *secrets, struct fingerprint print) {
   assert(print.size >= SECRET_SIZE_MIN && print.head / 64 < ARRAY_SIZE(secrets->heads));
-  for (size_t i = 0; i < secrets->count; i++)
-    if (secrets->all[i].hash == print.hash && secrets->all[i].head == print.head &&
-        secrets->all[i].scope <= print.scope)
-      return;
+  struct fingerprint *known = find(secrets, print);
+  if (known) {
+    known->scope &= print.scope;
+    return;
+  }
+  const size_t place = place_of(secrets, print);
   ARRAY_MAKE_ROOM(secrets->all, secrets->count, secrets->capacity);
-  secrets->all[secrets->count++] = print;
+  memmove(secrets->all + place + 1, secrets->all + place, (secrets->count++ - place) * sizeof print);
+  secrets->all[place] = print;
   secrets->heads[print.head / 64] |= UINT64_C(1) << print.head % 64;
 }
 
 static void add_exact(struct secrets *secrets, struct text value, enum mask_scope scope) {
   for (uint32_t at = 0, size; at < value.size; at += size) {
     size = value.size - at > SECRET_SIZE_MAX ? SECRET_SIZE_MAX / 2 : value.size - at;
-    insert(secrets, (struct fingerprint){size, head_of(secrets, value.data + at),
-                                         hash_of(secrets, value.data + at, size), (uint8_t)scope});
+    insert(secrets, fingerprint_of(secrets, text_make(value.data + at, size), scope));
   }
 }
 
@@ -103,10 +144,51 @@ static void add_value(struct secrets *secrets, struct text value, enum mask_scop
   }
 }
 
-void secrets_add_labelled(struct secrets *secrets, struct text text, enum secret_source source) {
-  size_t offset = 0;
-  for (struct text value; (value = secret_next_labelled(text, &offset, source)).data;)
-    add_value(secrets, value, source == IN_LOG ? MASK_VALUES : MASK_SCRIPT);
+static void add_from_file(void *secrets, struct text value, enum secret_kind kind) {
+  (void)kind;
+  add_value(secrets, value, MASK_SCRIPT);
+}
+
+static void add_from_variable(void *secrets, struct text value, enum secret_kind kind) {
+  (void)kind;
+  add_value(secrets, value, MASK_VALUES);
+}
+
+/* A number or a short word occurs by chance even in a script or a sentence. */
+static bool is_distinct_word(struct text value) {
+  return value.size >= DISTINCT_WORD_SIZE_MIN && isalpha((unsigned char)value.data[0]);
+}
+
+/* A server may log password=******** or password=hidden in place of the secret. */
+static bool is_placeholder(struct text value) {
+  bool has_signs = false, has_letters = false;
+  for (size_t i = 0; i < value.size; i++) {
+    has_signs |= ispunct((unsigned char)value.data[i]) || value.data[i] == ' ';
+    has_letters |= isalpha((unsigned char)value.data[i]) || !isascii(value.data[i]);
+  }
+  return (has_signs && !has_letters) || shape_is_message_word(value);
+}
+
+static void add_from_log(void *context, struct text value, enum secret_kind kind) {
+  struct secrets *secrets = context;
+  const enum mask_scope scope = is_distinct_word(value) ? MASK_SCRIPT : MASK_VALUES;
+  const struct fingerprint *known = find(secrets, fingerprint_of(secrets, value, scope));
+  if ((known && known->scope <= scope) || is_placeholder(value) || shape_is_code(value))
+    return;
+  if (secrets->count < (kind == SECRET_TOKEN ? LOGGED_TOKENS_MAX : LOGGED_PASSWORDS_MAX))
+    add_value(secrets, value, scope);
+  else
+    secrets->is_full = true;
+}
+
+void secrets_add_recognised(struct secrets *secrets, struct text text, enum secret_source source) {
+  assert(source == IN_CONFIGURATION || source == IN_CODE);
+  secret_find_all(text, source, add_from_file, secrets);
+}
+
+void secrets_add_logged(struct secrets *secrets, struct text text, enum secret_source source) {
+  assert(source == IN_LOG || source == IN_HISTORY);
+  secret_find_all(text, source, add_from_log, secrets);
 }
 
 void secrets_add_variable(struct secrets *secrets, struct text name, struct text value) {
@@ -117,7 +199,7 @@ void secrets_add_variable(struct secrets *secrets, struct text name, struct text
   if (secret_is_possible(value,
                          kind == SECRET_TOKEN && value.size >= EMBEDDED_SIZE_MIN ? SECRET_PASSWORD : kind))
     add_value(secrets, value, MASK_VALUES);
-  secrets_add_labelled(secrets, value, IN_LOG);
+  secret_find_all(value, IN_LOG, add_from_variable, secrets);
 }
 
 /* ---- The file: a version and the salt, and then each fingerprint ---- */
@@ -198,30 +280,103 @@ static bool joins(char byte, enum mask_scope scope) {
   return isalnum((unsigned char)byte) || (scope == MASK_SCRIPT && byte != '\0' && strchr("._/", byte));
 }
 
+/* Returns true if the part of the text is a word with a blank beside it. */
+static bool is_in_sentence(struct text text, size_t at, size_t end) {
+  const char before = (char)(at > 0 ? text.data[at - 1] : '\n');
+  const char after = (char)(end < text.size ? text.data[end] : '\n');
+  if (!is_distinct_word(text_make(text.data + at, end - at)))
+    return false;
+  if (isalnum((unsigned char)after) || is_one_of(after, "_-=("))
+    return false;
+  /* A colon precedes a keyword of EDN, and a dash an option. */
+  return before == ' ' || (after == ' ' && is_one_of(before, "\"'>\n"));
+}
+
+/* Returns true if the scope masks the secret that is at the offset `at`. */
+static bool is_masked_here(const struct fingerprint *print, struct text text, size_t at,
+                           enum mask_scope scope) {
+  const size_t end = at + print->size;
+  if ((print->scope & ~scope) != 0)
+    return (scope & MASK_SENTENCES) && is_in_sentence(text, at, end);
+  if (scope == MASK_SCRIPT && print->scope != MASK_RESPONSE && end + 1 < text.size && text.data[end] == '.' &&
+      isalpha((unsigned char)text.data[end + 1]))
+    return false; /* The name of a file, which a replay needs */
+  if (print->size >= EMBEDDED_SIZE_MIN && (print->scope <= MASK_DATA || scope != MASK_SCRIPT))
+    return true;
+  const bool follows_escape = at > 1 && text.data[at - 2] == '\\' && text.data[at - 1] != 'u';
+  const bool follows_option = at > 1 && text.data[at - 2] == '-' && text.data[at - 1] == 'p'; /* mysql -pV */
+  const bool begins_word = at == 0 || !joins(text.data[at - 1], scope) || follows_escape || follows_option;
+  return begins_word && (end == text.size || !joins(text.data[end], scope));
+}
+
 /* Returns the end of the longest secret at the offset `at`, or 0. */
 static size_t end_of_secret(struct secrets *secrets, struct text text, size_t at, enum mask_scope scope) {
   const uint32_t head = head_of(secrets, text.data + at);
-  if (!(secrets->heads[head / 64] >> head % 64 & 1))
-    return 0;
-  const bool begins_word = at == 0 || !joins(text.data[at - 1], scope) ||
-                           (at > 1 && text.data[at - 2] == '\\' && text.data[at - 1] != 'u');
   size_t longest = 0;
-  for (struct fingerprint *print = secrets->all; print < secrets->all + secrets->count; print++) {
-    const size_t end = at + print->size;
-    if (print->head != head || end > text.size || (print->scope & ~scope) != 0 ||
-        print->hash != hash_of(secrets, text.data + at, print->size))
-      continue;
-    if (scope == MASK_SCRIPT && print->scope != MASK_RESPONSE && end + 1 < text.size &&
-        text.data[end] == '.' && isalpha((unsigned char)text.data[end + 1]))
-      continue; /* The name of a file, which a replay needs */
-    const bool may_be_embedded =
-        print->size >= EMBEDDED_SIZE_MIN && (print->scope <= MASK_DATA || scope != MASK_SCRIPT);
-    if (may_be_embedded || (begins_word && (end == text.size || !joins(text.data[end], scope)))) {
+  /* Many tokens may share their head and size, so each size is hashed once. */
+  for (uint32_t size = 0;; size++) {
+    const size_t next = place_of(secrets, (struct fingerprint){size, head});
+    if (next == secrets->count || secrets->all[next].head != head)
+      return longest;
+    size = secrets->all[next].size;
+    if (at + size > text.size)
+      return longest;
+    struct fingerprint *print =
+        find(secrets, fingerprint_of(secrets, text_make(text.data + at, size), scope));
+    if (print && is_masked_here(print, text, at, scope)) {
       print->was_masked = true;
-      longest = end > longest ? end : longest;
+      longest = at + size;
     }
   }
-  return longest;
+}
+
+static bool begins_escape(const char *bytes, size_t at) {
+  size_t count = 0;
+  while (count <= at && bytes[at - count] == '\\')
+    count++;
+  return count % 2 == 1;
+}
+
+/* A secret may seem to begin within an escape of JSON, as "nightly1" does in "\nightly1". */
+static bool is_in_escape(const char *bytes, size_t at) {
+  if (at >= 1 && begins_escape(bytes, at - 1))
+    return is_one_of(bytes[at], "bfnrtu/");
+  for (size_t digit = 1; digit <= 4 && digit < at; digit++)
+    if (bytes[at - digit] == 'u' && begins_escape(bytes, at - digit - 1))
+      return isxdigit((unsigned char)bytes[at]);
+  return false;
+}
+
+/* Returns the first offset from `at` on at which a secret may begin, or the size of the text. */
+static size_t next_head(const struct secrets *secrets, struct text text, size_t at) {
+  for (; at + SECRET_SIZE_MIN <= text.size; at++) {
+    const uint32_t head = head_of(secrets, text.data + at);
+    if (secrets->heads[head / 64] >> head % 64 & 1)
+      return at;
+  }
+  return text.size;
+}
+
+/* Masks the values of the set. */
+static bool mask_known(struct secrets *secrets, char *bytes, size_t size, enum mask_scope scope) {
+  const struct text text = text_make(bytes, size);
+  size_t end = 0;
+  for (size_t at = next_head(secrets, text, 0); at < size;) {
+    const size_t found = end_of_secret(secrets, text, at, scope), next = next_head(secrets, text, at + 1);
+    end = found > end ? found : end;
+    /* A byte is overwritten only after the search has passed it, because secrets can overlap. */
+    for (; at < next && at < end; at++)
+      if (bytes[at] != '\n' && !is_in_escape(bytes, at))
+        bytes[at] = SECRET_MASK[0];
+    at = next;
+  }
+  return end > 0;
+}
+
+static void mask_recognised(void *found, struct text value, enum secret_kind kind) {
+  (void)kind;
+  memset((char *)value.data, SECRET_MASK[0], value.size);
+  *(bool *)found = true;
 }
 
 /* Masks the Base64 between the first and the last line of each PEM key. */
@@ -243,21 +398,11 @@ static bool mask_keys(char *text, size_t size) {
 }
 
 bool secrets_mask(struct secrets *secrets, void *text, size_t size, enum mask_scope scope) {
-  const struct text whole = text_make(text, size);
-  char *bytes = text;
-  size_t end = 0, offset = 0;
-  /* A byte is overwritten only after the search has passed it, because secrets can overlap. */
-  for (size_t at = 0; secrets->count > 0 && at < size; at++) {
-    const size_t found = at + SECRET_SIZE_MIN <= size ? end_of_secret(secrets, whole, at, scope) : 0;
-    end = found > end ? found : end;
-    if (at < end && bytes[at] != '\n')
-      bytes[at] = SECRET_MASK[0];
-  }
+  bool found = secrets->count > 0 && mask_known(secrets, text, size, scope);
   if (size == 0 || (scope & MASK_COMMAND) != MASK_COMMAND)
-    return end > 0;
-  for (struct text value; (value = secret_next_labelled(whole, &offset, IN_LOG)).data; end = offset)
-    memset(bytes + offset - value.size, SECRET_MASK[0], value.size);
-  return mask_keys(bytes, size) || end > 0;
+    return found;
+  secret_find_all(text_make(text, size), IN_LOG, mask_recognised, &found);
+  return mask_keys(text, size) || found;
 }
 
 bool mask_text(void *text, size_t size, enum mask_scope scope) {

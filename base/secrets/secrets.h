@@ -15,16 +15,19 @@
 enum mask_scope {
   MASK_RESPONSE = 0,             /* Only secrets that no model could give a meaning */
   MASK_DATA = 1,                 /* Also those that look like a code, as "not-found" does */
-  MASK_COMMAND = MASK_DATA | 2,  /* Also values with a label */
+  MASK_COMMAND = MASK_DATA | 2,  /* Also values with a label, or in a password's place */
   MASK_SCRIPT = MASK_DATA | 4,   /* Also ordinary words from the system's files */
   MASK_VALUES = MASK_SCRIPT | 8, /* Every secret of the set */
   MASK_LOG = MASK_VALUES | MASK_COMMAND,
+  /* Adds to any scope the ordinary words that stand in a sentence, and so are neither a key nor a code. */
+  MASK_SENTENCES = 16,
 };
 
 struct secrets {
   uint64_t salt;
-  struct fingerprint *all;
+  struct fingerprint *all; /* Sorted */
   size_t count, capacity;
+  bool is_full;            /* secrets_add_logged() has passed over a value. */
   uint64_t heads[1 << 10]; /* A bit for the hash of each secret's first bytes */
 };
 
@@ -37,7 +40,13 @@ void secrets_free(struct secrets *secrets);
 struct secrets *secrets_of_process(void);
 
 void secrets_add_variable(struct secrets *secrets, struct text name, struct text value);
-void secrets_add_labelled(struct secrets *secrets, struct text text, enum secret_source source);
+
+/* Adds the secrets that are recognised in one of the user's files. */
+void secrets_add_recognised(struct secrets *secrets, struct text text, enum secret_source source);
+
+/* Does so for a log or a history. Those may have a new token in each line, so the set takes a limited number.
+ */
+void secrets_add_logged(struct secrets *secrets, struct text text, enum secret_source source);
 
 /* Writes a file that only its owner can read, or removes it if it would be empty. With `only_masked`, it
  * omits the secrets that were not masked since secrets_open(). */

@@ -162,7 +162,7 @@ static int write_scratch(const struct pack *pack, const char *name, const struct
 static int add_page(struct pack *pack, const char *name, struct bytes *page, struct error *error) {
   if (page->size == 0)
     return 0;
-  mask_text(page->data, page->size, MASK_COMMAND);
+  mask_text(page->data, page->size, MASK_COMMAND | MASK_SENTENCES);
   bytes_append(&pack->list.copies, name, strlen(name) + 1);
   return write_scratch(pack, name, page, error);
 }
@@ -181,6 +181,25 @@ static void warn_of_variables(const json_t *test) {
   }
 }
 
+/* Tells the sender, and in the README the receiver, how the pack may behave unlike the run. */
+static void warn_of_masks(const struct pack_list *list, struct bytes *readme) {
+  const struct {
+    bool applies;
+    const char *text;
+  } warnings[] = {
+      {secrets_of_process()->is_full, MASKING_FULL_WARNING},
+      {pack_list_has_masked(list, PACK_HISTORIES), MASKING_HISTORY_WARNING},
+      {pack_list_has_masked(list, "@(system/*|test.json)"),
+       "the system's files or the settings had a secret; a replay uses its mask, and fails if it needs the real value"},
+  };
+  for (size_t i = 0; i < ARRAY_SIZE(warnings); i++) {
+    if (!warnings[i].applies)
+      continue;
+    fprintf(stderr, "assay pack: warning: %s\n", warnings[i].text);
+    bytes_append_format(readme, "Warning: %s.\n", warnings[i].text);
+  }
+}
+
 static int write_pack(struct pack *pack, struct error *error) {
   const char *given = getenv("TMPDIR"), *parent = given && given[0] == '/' ? given : "/tmp";
   char directory[PATH_MAX];
@@ -195,9 +214,12 @@ static int write_pack(struct pack *pack, struct error *error) {
   struct bytes readme = {0}, report = {0};
   pack_readme(pack->run, list->with.data, &readme);
   pack_report(pack->run, pack->name, &report);
-  int status = add_page(pack, "./README", &readme, error) ?: add_page(pack, "./" PACK_REPORT, &report, error);
-  if (status == 0)
-    status = pack_list(list, error);
+  masking_learn_logs(secrets_of_process(), pack->run);
+  int status = pack_list(list, error);
+  if (status == 0) {
+    warn_of_masks(list, &readme);
+    status = add_page(pack, "./README", &readme, error) ?: add_page(pack, "./" PACK_REPORT, &report, error);
+  }
   if (status == 0)
     status = write_scratch(pack, ORIGINALS_FILE, &list->originals, error)
                  ?: write_scratch(pack, COPIES_FILE, &list->copies, error);

@@ -57,8 +57,9 @@ static int add_copy(const struct walk *walk, int fd, const char *path, mode_t mo
   if (is_compressed)
     copy[strlen(copy) - strlen(PACKED_SUFFIX)] = '\0';
   const int to = open(copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, (mode & 0755) | 0600);
-  int status = to < 0 ? error_set_errno(walk->error, ERR_IO, "cannot create %s", copy)
-                      : masking_copy(secrets_of_process(), masking_scope(path + 2), fd, to, walk->error);
+  int status = to < 0
+                   ? error_set_errno(walk->error, ERR_IO, "cannot create %s", copy)
+                   : masking_copy(secrets_of_process(), masking_scope_of_copy(path + 2), fd, to, walk->error);
   if (to >= 0)
     close(to);
   if (status >= 0 && is_compressed)
@@ -68,17 +69,27 @@ static int add_copy(const struct walk *walk, int fd, const char *path, mode_t mo
   return status;
 }
 
+bool pack_list_has_masked(const struct pack_list *list, const char *pattern) {
+  const json_t *masked = json_object_get(list->account, "masked");
+  for (size_t i = 0; i < json_array_size(masked); i++)
+    if (fnmatch(pattern, json_string_value(json_array_get(masked, i)), FNM_EXTMATCH) == 0)
+      return true;
+  return false;
+}
+
+/* A report holds the history in compressed form, and an older one has not masked what it quotes. In sorted
+ * order, it follows the history and the logs. */
+static bool may_report_hide_secret(const struct pack_list *list) {
+  return pack_list_has_masked(list, list->is_older ? "*" : PACK_HISTORIES);
+}
+
 static int add_public_file(const struct walk *walk, int fd, const char *path, mode_t mode) {
-  const enum mask_scope scope = masking_scope(path + 2);
+  const enum mask_scope scope = masking_scope_of_copy(path + 2);
   /* A growing log could get a secret between the search and tar. */
   int status = walk->is_running && scope == MASK_LOG
                    ? 1
                    : masking_copy(secrets_of_process(), scope, fd, -1, walk->error);
-  /* An older report holds the history in compressed form. In sorted order, it follows the history and the
-   * logs. */
-  const bool is_unsafe_report = walk->list->is_older &&
-                                json_array_size(json_object_get(walk->list->account, "masked")) > 0 &&
-                                strcmp(path, "./report.html") == 0;
+  const bool is_unsafe_report = strcmp(path, "./report.html") == 0 && may_report_hide_secret(walk->list);
   if (is_unsafe_report ||
       (status == 1 && packed_file_is_compressed(fd) && fnmatch("*" PACKED_SUFFIX, path, 0) != 0)) {
     account_for(walk, "left_out", path);

@@ -6,6 +6,8 @@
 
 #include "base/base.h"
 
+#define PACK_HISTORIES "@(history.jsonl*|parts/*)"
+
 /* What a pack includes only on request, and without masking. */
 struct pack_extras {
   bool data;  /* The data directories of the nodes, with their keys and links */
@@ -24,5 +26,8 @@ struct pack_list {
 /* Fills in the names and the account, with the secrets of this process. Follows no symbolic link. Returns
  * ERR_IO if a selected file cannot be read. */
 int pack_list(struct pack_list *list, struct error *error);
+
+/* Returns true if a file whose path matches the extended pattern was masked while it was packed. */
+bool pack_list_has_masked(const struct pack_list *list, const char *pattern);
 
 #endif

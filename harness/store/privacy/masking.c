@@ -26,14 +26,24 @@ enum mask_scope masking_scope(const char *path) {
   return fnmatch("*@(.json|.xml|.md|events.jsonl)", path, FNM_EXTMATCH) == 0 ? MASK_COMMAND : MASK_DATA;
 }
 
+enum mask_scope masking_scope_of_copy(const char *path) {
+  const enum mask_scope scope = masking_scope(path);
+  return scope == MASK_DATA || scope == MASK_COMMAND ? scope | MASK_SENTENCES : scope;
+}
+
+static int open_packed(int fd, struct packed_file **file, struct error *error) {
+  char path[40];
+  snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+  return packed_file_open(path, file, error);
+}
+
 int masking_copy(struct secrets *secrets, enum mask_scope scope, int from, int to, struct error *error) {
-  if (to < 0 && secrets->count == 0 && scope == MASK_DATA)
+  if (to < 0 && secrets->count == 0 && (scope & MASK_LOG) == MASK_DATA)
     return 0; /* Nothing could be found, so a large history need not be decompressed. */
-  char path[40], *raw = xmalloc(2 * (size_t)CHUNK_SIZE + OVERLAP_SIZE), *masked = raw + CHUNK_SIZE,
-                 *tail = masked + CHUNK_SIZE;
-  snprintf(path, sizeof path, "/proc/self/fd/%d", from);
+  char *raw = xmalloc(2 * (size_t)CHUNK_SIZE + OVERLAP_SIZE), *masked = raw + CHUNK_SIZE,
+       *tail = masked + CHUNK_SIZE;
   struct packed_file *file = NULL;
-  int status = packed_file_open(path, &file, error);
+  int status = open_packed(from, &file, error);
   bool found = false;
   /* The end of each chunk is searched again with the next one, and keeps what either search has masked. */
   for (size_t kept = 0, got = 1; status == 0 && got > 0; kept = OVERLAP_SIZE) {
@@ -68,11 +78,39 @@ void masking_learn_file(struct secrets *secrets, const char *path) {
     const char *text = (const char *)content.data;
     const bool is_code = file_name_is_source(path) ||
                          (text[0] == '#' && text[1] == '!' && !memmem(text, strcspn(text, "\n"), "sh", 2));
-    secrets_add_labelled(secrets, text_of(text), is_code ? IN_CODE : IN_CONFIGURATION);
+    secrets_add_recognised(secrets, text_of(text), is_code ? IN_CODE : IN_CONFIGURATION);
     if (privacy_name_suggests_secret(basename(path)) && strcspn(text, " \r\n") + 2 >= strlen(text))
       secrets_add_variable(secrets, text_of("PASSWORD"), text_of(text));
   }
   bytes_free(&content);
+}
+
+/* Returns the size of the part of a full chunk that ends no value early: up to its last line, or word. */
+static size_t size_of_whole_lines(const char *chunk) {
+  const char *last = memrchr(chunk, '\n', CHUNK_SIZE) ?: memrchr(chunk, ' ', CHUNK_SIZE);
+  return last ? (size_t)(last + 1 - chunk) : CHUNK_SIZE;
+}
+
+/* Errors are left to masking_copy(), which reads the same file. */
+void masking_learn_log(struct secrets *secrets, int fd, enum secret_source source) {
+  struct packed_file *file = NULL;
+  if (open_packed(fd, &file, NULL) != 0)
+    return;
+  char *chunk = xmalloc(CHUNK_SIZE);
+  size_t size = 0, got = 0;
+  while (stops_count() == 0 && packed_file_read(file, chunk + size, CHUNK_SIZE - size, &got, NULL) == 0 &&
+         got > 0) {
+    size += got;
+    if (size < CHUNK_SIZE)
+      continue;
+    const size_t whole = size_of_whole_lines(chunk);
+    secrets_add_logged(secrets, text_make(chunk, whole), source);
+    size -= whole;
+    memmove(chunk, chunk + whole, size);
+  }
+  secrets_add_logged(secrets, text_make(chunk, size), source);
+  free(chunk);
+  packed_file_close(file);
 }
 
 /* ---- A run ---- */
@@ -102,6 +140,23 @@ static void learn_system(struct secrets *secrets, const char *run) {
   for (size_t i = 0; i < names.count; i++) {
     char *path = path_join(run, names.items[i]);
     masking_learn_file(secrets, path);
+    free(path);
+  }
+  words_free(&names);
+}
+
+void masking_learn_logs(struct secrets *secrets, const char *run) {
+  struct words names = public_files(run, "");
+  for (size_t i = 0; i < names.count; i++) {
+    const char *name = names.items[i];
+    if ((masking_scope(name) & MASK_COMMAND) != MASK_COMMAND)
+      continue;
+    char *path = path_join(run, name);
+    const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd >= 0) {
+      masking_learn_log(secrets, fd, IN_LOG);
+      close(fd);
+    }
     free(path);
   }
   words_free(&names);

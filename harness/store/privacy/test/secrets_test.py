@@ -142,16 +142,63 @@ class SecretsTest(unittest.TestCase):
         self.assertIn(b"history with XXXX", unpacked(Path("p.tar.gz").read_bytes()))
         self.assertNotIn(b"PLANTED", unpacked(Path("p.tar.gz").read_bytes()))
 
+    def test_a_value_that_one_file_reveals_is_masked_in_all(self):
+        Path("db/client.py").write_text((STORE / "client.py").read_text())
+        Path("db/system").write_text("start exec sh node.sh\nclient exec python3 client.py\nmodel register\nnodes 1\n"
+                                     "setup : redis-cli -p 6379 -a PLANTED-1 ping\nlog-errors ERROR\n")
+        Path("db/node.sh").write_text("""
+            echo "$ASSAY_SECRET" >made.conf
+            word=sunflower other=PLANTED-2
+            echo "ERROR tried PLANTED-1, $other and $word in vain"
+            echo "+ mysql -P3306 -p$other"
+            echo "password: $word"
+            exec python3 server.py""")
+        self.assay(1, *RUN, "--time=1s")
+        self.assertIn(b"a replay uses its mask", self.assay(0, "pack", "latest", "--output", "p.tar.gz"))
+        self.assert_clean(Path("p.tar.gz").read_bytes())
+        self.assertNotIn(b"sunflower", unpacked(Path("p.tar.gz").read_bytes()))
+        os.mkdir("received")
+        subprocess.check_call(["tar", "-xf", "p.tar.gz", "-C", "received", "--strip-components=1"])
+        self.assertIn("-p 6379 -a XXXXXXXXX ping", Path("received/system/system").read_text())
+        for name in "report.html", "REPORT.md", "result.json":
+            self.assertIn("and XXXXXXXXX in vain", Path("received", name).read_text())
+        self.assay(1, "replay", "received", "--trust")
+
+    def test_a_report_is_left_out_if_its_history_has_a_logged_secret(self):
+        Path("run/nodes/n1").mkdir(parents=True)
+        Path("run/test.json").write_text('{"masked_variables": []}')
+        Path("run/nodes/n1/log").write_text("AUTH PLANTED-1")
+        Path("run/report.html").write_bytes(base64.b64encode(zlib.compress(bytes(range(99)) + b"PLANTED-1" * 9)))
+        subprocess.run(["zstd", "-qo", "run/history.jsonl.zst"], input=b'{"error": "PLANTED-1"}', check=True)
+        self.assertRegex(self.assay(0, "pack", "run", "--output", "p.tar.gz"), rb"(?s)another verdict.*left out:\s*report.html")
+        self.assertNotIn(b"PLANTED", unpacked(Path("p.tar.gz").read_bytes()))
+
+    def test_a_value_is_masked_before_the_place_that_reveals_it(self):
+        text = b"sunflower PLANTED-1\n" + b"mkdir -p logs\n" * 200_000 + b"curl -u app:PLANTED-1\nAUTH sunflower\n"
+        subprocess.run(["zstd", "-qo", "output.zst"], input=text, check=True)
+        self.assertTrue(self.assay(0, "mask", "output.zst") == re.sub(b"PLANTED-1|sunflower", b"X" * 9, text))
+
+    def test_a_history_keeps_its_data(self):
+        text = b'{"value": {"password": "value-1", "token": "a1b2c3d4e5f6"}, "f": "write", "error": "mysql -p%s"}\n'
+        Path("history.jsonl").write_bytes(text % b"write")
+        self.assertIn(b'"value-1", "token": "a1b2c3d4e5f6"}, "f": "write"', self.assay(0, "mask", "history.jsonl"))
+        Path("history.jsonl").write_bytes(text % b"PLANTED-1")
+        self.assertIn(text % b"XXXXXXXXX", self.assay(0, "mask", "history.jsonl"))
+
     def test_a_large_file_is_masked_across_its_chunks(self):
         text = b"".join(random.Random(1).choices([b"PLANTED-1", b" password=PLANTED-2 "], k=600_000))
         Path("big.log").write_bytes(text)
         self.assertTrue(self.assay(0, "mask", "big.log", A_TOKEN="PLANTED-1") == re.sub(b"PLANTED-.", b"X" * 9, text))
 
     def test_json_stays_json(self):
-        parts, choose = [*"\"'\\\n\1 :=,{]@é", "password", "token", "a1b2c3d4e5f6", "://", "0001"], random.Random(1).choices
+        parts, choose = [*"\"'\\\n\1 :=,{]@é", "password", "token", "a1b2c3d4e5f6", "://", "0001",
+                         "AUTH ", "curl -u ", "mysql -p", "-a "], random.Random(1).choices
         rows = [{"".join(choose(parts, k=3)): choose(["".join(choose(parts, k=9)), 123456, ["ab12"]])[0]} for _ in range(50_000)]
         Path("rows.log").write_text(json.dumps(rows))
-        self.assertNotEqual(json.loads(self.assay(0, "mask", "rows.log", A_PASSWORD="0001")), rows)
+        output = self.assay(0, "mask", "rows.log", A_PASSWORD="0001")
+        warning, masked = output.split(b"\n")
+        self.assertIn(b"too many different secrets", warning)
+        self.assertNotEqual(json.loads(masked), rows)
 
 
 unittest.main()
