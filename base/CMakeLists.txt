@@ -1,5 +1,5 @@
 add_library(assay-base STATIC error.c log.c random.c time.c bytes.c pages.c file.c flags.c machine.c manual/help.c manual/manual.c printable.c disk_space.c process/reap.c process/spawn.c process/status.c
-  containers/hash_table.c containers/heap.c containers/region.c containers/sorted.c containers/ddmin.c containers/words.c
+  process/panics.c containers/hash_table.c containers/heap.c containers/region.c containers/sorted.c containers/ddmin.c containers/words.c
   secrets/arguments.c secrets/recognise.c secrets/secrets.c secrets/shape.c secrets/usages.c)
 target_link_libraries(assay-base PUBLIC PkgConfig::libxxhash m)
 
@@ -27,6 +27,7 @@ endif()
 foreach(name bytes pages random flags help file log machine printable disk_space sorted hash_table heap ddmin reap spawn secrets)
   assay_test(base-${name} test/${name}_test.c LINK assay-base)
 endforeach()
+assay_test(base-panics process/test/panics_test.c LINK assay-base)
 if(ASSAY_SANITIZE MATCHES address)
   assay_test(base-fork_allocator test/fork_allocator_test.c)
 endif()

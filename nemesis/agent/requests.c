@@ -179,7 +179,9 @@ static int start(struct agent *agent, const json_t *request, json_t *answer, str
       return error_set(error, ERR_BAD_INPUT, "a word of the command is not a string");
     argv[i] = (char *)(uintptr_t)text; /* The cast is safe: execve() does not modify its arguments. */
   }
+  static char *const no_other_roots[] = {NULL};
   const struct process_options options = {.argv = argv,
+                                          .log_roots = no_other_roots,
                                           .directory = agent->left.directory,
                                           .network = -1,
                                           .tree = json_is_true(json_object_get(request, "tree"))};

@@ -50,7 +50,8 @@ struct start_failure {
 struct process_start {
   const struct process_options *options;
   char **environment; /* The complete environment. */
-  int log, failures;
+  const struct node_output *output;
+  int failures;
   pid_t parent;
   enum process_reach reach;
 };
@@ -97,11 +98,14 @@ __attribute__((noreturn)) static void child_main(const struct process_start *sta
   if (options->sync_listener && !sync_filter_install(*options->sync_listener))
     child_fail(start, STEP_FILTER);
   const int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
-  if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(start->log, STDOUT_FILENO) < 0 ||
-      dup2(start->log, STDERR_FILENO) < 0)
+  if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(start->output->pipe, STDOUT_FILENO) < 0 ||
+      dup2(start->output->pipe, STDERR_FILENO) < 0)
     child_fail(start, STEP_OUTPUT);
   if (chdir(options->directory) != 0)
     child_fail(start, STEP_DIRECTORY);
+  /* Any other process shares the mounts of its parent, and must go on seeing them. */
+  if (options->binds || start->reach == REACH_NAMESPACE)
+    node_output_cover_log(start->output);
   allow_core();
   spawn_reset_signals();
   if (start->reach == REACH_NAMESPACE)
@@ -164,14 +168,6 @@ static pid_t fork_child(struct process_start *start) {
   return pid;
 }
 
-static int open_log(const char *directory, int *log, struct error *error) {
-  char *path = path_join(directory, "log");
-  *log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  const int status = *log < 0 ? error_set_errno(error, error_code_of(errno), "cannot open %s", path) : 0;
-  free(path);
-  return status;
-}
-
 static bool is_replaced(const char *entry, char *const *by) {
   const size_t name_size = strcspn(entry, "=") + 1;
   for (; by && *by; by++)
@@ -197,24 +193,17 @@ static char **environment_with(char *const *additions) {
   return environment;
 }
 
-int process_start(struct process *process, const struct process_options *options, struct error *error) {
-  struct process_start start = {.options = options};
+static int run_program(struct process *process, const struct process_options *options, struct error *error) {
+  struct process_start start = {.options = options, .output = &process->output};
   int failures[2];
-  *process = (struct process){.pid = -1, .pidfd = -1};
-  int status = open_log(options->directory, &start.log, error);
-  if (status != 0)
-    return status;
-  if (pipe2(failures, O_CLOEXEC) != 0) {
-    error_set_errno(error, ERR_IO, "cannot create a pipe");
-    close(start.log);
-    return ERR_IO;
-  }
+  if (pipe2(failures, O_CLOEXEC) != 0)
+    return error_set_errno(error, ERR_IO, "cannot create a pipe");
   start.failures = failures[1];
   start.environment = environment_with(options->environment);
   const pid_t pid = fork_child(&start);
-  status = pid < 0 ? error_set_errno(error, ERR_IO, "cannot start a process for %s", options->argv[0]) : 0;
+  int status =
+      pid < 0 ? error_set_errno(error, ERR_IO, "cannot start a process for %s", options->argv[0]) : 0;
   free((void *)start.environment);
-  close(start.log);
   close(failures[1]);
   struct start_failure failure;
   ssize_t got = 0;
@@ -235,6 +224,18 @@ int process_start(struct process *process, const struct process_options *options
     kill_and_reap(pid, NULL);
     process->pid = -1;
   }
+  return status;
+}
+
+int process_start(struct process *process, const struct process_options *options, struct error *error) {
+  *process = (struct process){.pid = -1, .pidfd = -1};
+  int status = node_output_open(&process->output, options->directory, options->log_roots, error);
+  if (status != 0)
+    return status;
+  status = run_program(process, options, error);
+  node_output_follow(&process->output, options->directory, process->pid);
+  if (status != 0)
+    node_output_close(&process->output, 0);
   return status;
 }
 
@@ -305,6 +306,7 @@ int process_reap(struct process *process) {
       WEXITSTATUS(wait_status) <= 128 + SIGRTMAX)
     /* Exit code 128 + N means that signal N killed the command. */
     wait_status = WEXITSTATUS(wait_status) - 128;
+  node_output_close(&process->output, wait_status);
   close(process->pidfd);
   *process = (struct process){.pid = -1, .pidfd = -1};
   return wait_status;

@@ -8,6 +8,7 @@
 
 #include "base/base.h"
 #include "nemesis/clock/tracing.h"
+#include "nemesis/output/output.h"
 
 /* Which processes receive a signal that is sent to a node. */
 enum process_reach {
@@ -21,6 +22,7 @@ struct process {
   int pidfd; /* Readable once the process has exited. process_reap() closes it. */
   enum process_reach reach;
   int64_t killed_ns; /* When SIGKILL was first sent; 0 if never. */
+  struct node_output output;
 };
 
 /* How long a process may take to exit after SIGKILL. */
@@ -34,8 +36,9 @@ struct process_options {
   /* Working directory. The process's output is appended to `log` there. A core file also goes there if the
    * kernel's core_pattern is a plain name. */
   const char *directory;
-  int network; /* Network namespace to join; -1 for the current one. */
-  bool tree;   /* Child processes belong to the node: they are signalled with it and die with it. */
+  char *const *log_roots; /* As for node_output_open() */
+  int network;            /* Network namespace to join; -1 for the current one. */
+  bool tree; /* Child processes belong to the node: they are signalled with it and die with it. */
   /* NULL-terminated "NAME=value" strings that extend or override the current environment. May be NULL. */
   char *const *environment;
   const char *host_name; /* Host name for the process, or NULL. */

@@ -256,6 +256,14 @@ int isolation_prepare(const struct isolation *isolation, const struct cluster_no
   return status;
 }
 
+void isolation_list_private(const struct isolation *isolation, const struct cluster_node *node,
+                            struct words *paths) {
+  if (isolation->private[0])
+    words_add(paths, "%s/%s-tmp", isolation->root, node->name);
+  if (system_has_images(node->cluster->system))
+    words_add(paths, NODE_LAYERS_LINK "/%s/" NODE_CHANGES, node->name);
+}
+
 /* ---- Reboots ---- */
 
 int isolation_reboot(struct isolation *isolation, const struct cluster_node *node, struct error *error) {

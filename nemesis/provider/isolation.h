@@ -21,6 +21,10 @@ void isolation_close(struct isolation *isolation); /* Accepts NULL. */
 int isolation_prepare(const struct isolation *isolation, const struct cluster_node *node,
                       struct process_options *options, struct words *binds, struct error *error);
 
+/* Adds the paths under which this process finds the node's own /tmp, and its changes to its image. */
+void isolation_list_private(const struct isolation *isolation, const struct cluster_node *node,
+                            struct words *paths);
+
 /* Gives a node that is down a new boot id, and removes its private entries from /dev/shm. */
 int isolation_reboot(struct isolation *isolation, const struct cluster_node *node, struct error *error);
 

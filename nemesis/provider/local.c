@@ -136,13 +136,20 @@ int local_start(struct cluster *cluster, size_t index, char *const *argv, struct
                                     .tree = !cluster->system->one_process,
                                     .clock_tracer = has_clock && tracer->pid != 0 ? tracer : NULL};
   const struct isolation *isolation = cluster->local->isolation;
-  struct words binds = {0};
+  struct words binds = {0}, log_roots = {0};
+  static char *const no_other_roots[] = {NULL};
+  if (isolation)
+    isolation_list_private(isolation, node, &log_roots);
+  /* The reference master is one process, and logs only to its output. */
+  if (!cluster->system->traits.is_self_contained)
+    options.log_roots = log_roots.items ?: no_other_roots;
   int status = isolation ? isolation_prepare(isolation, node, &options, &binds, error) : 0;
   if (status == 0)
     status = local_disks_prepare(cluster->local->disks, index, &options, error);
   if (status == 0)
     status = process_start(&node->process, &options, error);
   words_free(&binds);
+  words_free(&log_roots);
   clock_environment_free(environment);
   free(path);
   node->pid = status == 0 ? process_command(&node->process) : -1;

@@ -1,0 +1,44 @@
+/* output.h: records what a node's process logs, where the process cannot erase it.
+ *
+ *   standard output and error ──────────────────────────▶ pipe ──▶ collector ──▶ DIRECTORY/log
+ *   fatal signals of its children ──────────┐               ▲
+ *   panics in its own log files ────────────┼──▶ witness ───┘
+ *   what it writes to a file named `log` ───┘
+ *
+ * The collector and the witness are processes. The caller may therefore block for long without blocking the
+ * node, and a slow search of the node's files does not delay the copying. */
+#ifndef ASSAY_NEMESIS_OUTPUT_OUTPUT_H
+#define ASSAY_NEMESIS_OUTPUT_OUTPUT_H
+
+#include <sys/types.h>
+
+#include "base/base.h"
+
+struct output_helper {
+  pid_t pid;   /* 0 if there is none */
+  int control; /* A socket to it */
+};
+
+/* All zero is a closed output. */
+struct node_output {
+  int pipe; /* For the process to write to; open until node_output_follow() */
+  struct output_helper collector, witness;
+};
+
+/* Call this before the process starts. `log_roots` lists the directories besides `directory` in which the
+ * process may keep log files, and ends with NULL. Without that list there is no witness. */
+int node_output_open(struct node_output *output, const char *directory, char *const *log_roots, struct error *error);
+
+/* Gives the calling process a mount namespace in which `log` in its working directory is another file. Does
+ * nothing if that is not allowed. It is async-signal-safe. */
+void node_output_cover_log(const struct node_output *output);
+
+/* Call this once the process runs, or with a `pid` of -1 if it has failed to. The descendants of `pid`
+ * belong to the node. */
+void node_output_follow(struct node_output *output, const char *directory, pid_t pid);
+
+/* Call this after the process has ended. It returns when the log is complete, or after a few seconds.
+ * Descendants that survive can still add to the log. */
+void node_output_close(struct node_output *output, int wait_status);
+
+#endif

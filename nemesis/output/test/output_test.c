@@ -1,0 +1,99 @@
+/* Tests that a node's log keeps all that the node wrote, and gets the panics that it wrote elsewhere. */
+#include <criterion/criterion.h>
+#include <sys/stat.h>
+
+#include "nemesis/cluster/node.h"
+#include "base/process/panics.h"
+#include "nemesis/test/inside.h"
+
+TestSuite(output, .init = scratch_setup, .fini = scratch_teardown);
+
+static bool has_namespaces;
+
+/* Runs a script as a node until it exits. */
+static void run(const char *script) {
+  static char shell[] = "/bin/sh", flag[] = "-c", *no_roots[] = {NULL};
+  char *command = xstrdup(script), *argv[] = {shell, flag, command, NULL};
+  const struct process_options options = {
+      .argv = argv, .directory = scratch, .log_roots = no_roots, .network = -1, .tree = has_namespaces};
+  struct process process;
+  struct error error = {0};
+  CHECK(process_start(&process, &options, &error) == 0, "%s", error.message);
+  CHECK(process_await_end(&process, 60000, &error) == 0, "%s", error.message);
+  process_reap(&process);
+  free(command);
+}
+
+static size_t count_in_log(const char *text) {
+  char *path = path_join(scratch, "log");
+  struct bytes log = {0};
+  CHECK(file_read(path, &log, NULL) == 0, "there is no log");
+  bytes_append_u8(&log, 0);
+  size_t count = 0;
+  for (const char *at = (const char *)log.data; (at = strstr(at, text)); at++)
+    count++;
+  bytes_free(&log);
+  free(path);
+  return count;
+}
+
+Test(output, reopening_it_erases_nothing) {
+  run("printf 'first, unfinished'");
+  run("echo second >/dev/stderr; echo third >/proc/self/fd/1");
+  cr_expect_eq(count_in_log("first, unfinished\nsecond\nthird\n"), 1);
+  cr_expect_eq(count_in_log("assay"), 0);
+}
+
+/* The caller does nothing until the node has exited. */
+Test(output, a_flood_does_not_wait_for_the_caller) {
+  run("head -c 50000000 /dev/zero | tr '\\0' '\\n'; echo last");
+  char *path = path_join(scratch, "log");
+  struct stat info;
+  cr_assert_eq(stat(path, &info), 0);
+  cr_expect_eq(info.st_size, 50000005);
+  free(path);
+}
+
+TEST_INSIDE(output, a_node_in_a_namespace_cannot_reach_the_file, USER_AS_IS) {
+  has_namespaces = true;
+  run("echo first");
+  run("echo second >log; rm -f log 2>/dev/null; grep -q second log && echo third >>log");
+  CHECK(count_in_log("first\nsecond\nthird\n") == 1, "the log lacks a line");
+  CHECK(count_in_log(LOGGED_ERASURE) == 0, "the log counts as erased");
+}
+
+Test(output, another_node_is_caught_when_it_changes_the_file) {
+  run("echo first");
+  run("echo a longer second line >log");
+  cr_expect_eq(count_in_log(LOGGED_ERASURE), 1);
+  run("rm log");
+  cr_expect_eq(count_in_log(LOGGED_ERASURE), 1);
+}
+
+Test(output, a_panic_in_a_log_file_is_copied_once) {
+  run("mkdir -p data/logs; echo 'panic: one' >data/logs/a; echo 'panic: quoted' | tee logs.py >values");
+  run("mv data/logs/a data/logs/b; echo 'panic: two' >data/logs/a");
+  run("echo 'panic: six' >data/logs/a");
+  run("echo started >>data/logs/a; exit 1");
+  cr_expect_eq(count_in_log(LOGGED_PANIC "data/logs/a: panic: one\n"), 1);
+  cr_expect_eq(count_in_log("panic: two") + count_in_log("panic: six"), 2);
+  cr_expect_eq(count_in_log(LOGGED_PANIC), 3);
+}
+
+Test(output, vaguer_words_count_only_before_a_failure) {
+  run("echo 'assert on a failed' >>server.err");
+  run("echo 'no quorum' >>server.err; exit 1");
+  cr_expect_eq(count_in_log(LOGGED_PANIC), 0);
+  run("echo 'assert on b failed' >>server.err; exit 1");
+  cr_expect_eq(count_in_log(LOGGED_PANIC "server.err: assert on b failed\n"), 1);
+}
+
+/* The parent does not reap its children, so the test needs no recent kernel. */
+Test(output, a_fatal_signal_below_a_silent_parent_is_logged) {
+  run("ulimit -c 0; exec /usr/bin/python3 -Sc 'import os, signal, time\n"
+      "for number in signal.SIGTERM, signal.SIGBUS:\n"
+      "    if os.fork() == 0: os.kill(os.getpid(), number)\n"
+      "while os.path.getsize(\"log\") == 0: time.sleep(0.01)'");
+  cr_expect_eq(count_in_log(LOGGED_SIGNAL "signal 7 "), 1);
+  cr_expect_eq(count_in_log(LOGGED_SIGNAL), 1);
+}
