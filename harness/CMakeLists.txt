@@ -39,10 +39,10 @@ function(harness_sources folder)
   target_sources(assay-harness PRIVATE ${ARGN})
 endfunction()
 # The folders are in the order of their layers (docs/internals/architecture.md).
-harness_sources(common dispatch.c html.c program.c secure.c words.c)
+harness_sources(common crowd.c dispatch.c html.c program.c secure.c words.c)
 harness_sources(settings bugs_master.c cluster.c jobs.c mounts.c probe.c settings.c settings_command.c strict.c target.c vagrant.c)
 harness_sources(store excerpt.c find.c origin.c parts.c recorded_schedule.c recover.c result.c store.c system_copy.c whole.c)
-harness_sources(store/logs ending.c errors.c excerpts.c message.c)
+harness_sources(store/logs ending.c errors.c excerpts.c message.c panics.c)
 harness_sources(store/privacy masking.c place.c private.c)
 harness_sources(store/timeline groups.c leaderships.c timeline.c)
 harness_sources(check check_flags.c checked.c explanation.c explanation_events.c explanation_text.c focus.c follow.c
@@ -52,8 +52,8 @@ harness_sources(judge bounds.c class.c errors.c evidence.c recurrence.c statisti
 harness_sources(judge/features features.c mounts.c violations.c)
 harness_sources(judge/places coverage.c suspects.c)
 harness_sources(judge/situations admin.c faults.c load.c recorded.c rows.c situations.c traffic.c)
-harness_sources(judge/verdict crashes.c credentials.c effects.c files.c findings.c history.c images.c judgement.c members.c mounts.c
-  reader.c remarks.c requested.c result.c strength.c verdict.c)
+harness_sources(judge/verdict client_exits.c crashes.c credentials.c effects.c files.c findings.c history.c images.c judgement.c
+  members.c mounts.c reader.c remarks.c requested.c result.c strength.c verdict.c)
 harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)
 harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
 harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)
@@ -65,7 +65,8 @@ harness_sources(cluster/image enter.c root.c user.c)
 harness_sources(cluster/nemesis agent.c availability.c by_hand.c control.c nemesis.c)
 harness_sources(cluster/reference members.c members_record.c observer.c workers.c zookeeper.c)
 harness_sources(run analysis.c client.c collect.c diagnose.c fault_commands.c guard.c run.c)
-harness_sources(run/runner children.c commands.c listening.c marks.c probing.c recovery.c runner.c space.c watch.c)
+harness_sources(run/runner children.c commands.c crowded.c listening.c marks.c probing.c recovery.c runner.c service.c space.c
+  watch.c)
 harness_sources(campaign rerun.c series.c)
 harness_sources(campaign/jobs capacity.c jobs.c overload.c)
 harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/secrets/secrets.h"
 #include "histories/jscan.h"
@@ -46,7 +47,8 @@ struct adapter_call {
   struct text steps;            /* The value of a transaction; otherwise absent. */
   struct text log_function;     /* "append" or "poll"; otherwise absent. */
   bool reads_mount;             /* Its success does not show that the node serves. */
-  int64_t deadline_ns;
+  int64_t submitted_ns, deadline_ns;
+  int64_t ok_submitted_ns; /* Of this client's last request that succeeded */
   int64_t prompt_until_ns; /* See PROMPT_FAIL_DIVISOR. */
   uint64_t offset;         /* Position of the request in the program's input, once it is SENT. */
   uint64_t named_node;     /* The node that the response names, from 1; otherwise 0. */
@@ -133,6 +135,8 @@ static int end_call(struct adapter_program *program, struct adapter_call *call, 
   const int status = memory ? answer_parse(payload, outcome, call->args, memory, &reply.answer, error) : 0;
   if (status == 0) {
     note_outcome(&program->adapter->nodes[program->node], call, outcome, payload);
+    if (outcome == OUTCOME_OK)
+      call->ok_submitted_ns = call->submitted_ns;
     program->waiting -= call->state == WAITING;
     call->state = IDLE;
     call->callback(call->context, &reply);
@@ -373,14 +377,29 @@ static void part_closed(struct adapter *adapter) {
   free(adapter);
 }
 
+static void report_exit(const struct adapter_program *program) {
+  const struct adapter_options *options = &program->adapter->options;
+  const struct child *child = &program->child;
+  char how[128];
+  struct adapter_exit exit = {program->node, child_ending(child, how, sizeof how), INT64_MAX, INT64_MAX};
+  for (size_t i = 0; i < program->count; i++) {
+    const struct adapter_call *call = call_of(program, i);
+    if (call->state != SENT || call->offset >= child->input_bytes)
+      continue;
+    exit.sent_ns = MIN(exit.sent_ns, call->submitted_ns);
+    exit.connected_ns = MIN(exit.connected_ns, MAX(call->ok_submitted_ns, program->started_ns));
+  }
+  const bool has_failed = child->exit_status != 0 || child->term_signal != 0;
+  if (options->died && has_failed && exit.sent_ns != INT64_MAX)
+    options->died(options->context, &exit);
+  fprintf(stderr, "the client of n%zu exited unexpectedly: %s\n", program->node + 1, exit.reason);
+}
+
 static void on_ended(struct child *child) {
   struct adapter_program *program = child->context;
   struct adapter *adapter = program->adapter;
-  if (!adapter->closing && !program->killed) {
-    char how[128];
-    fprintf(stderr, "the client of n%zu exited unexpectedly: %s\n", program->node + 1,
-            child_ending(child, how, sizeof how));
-  }
+  if (!adapter->closing && !program->killed)
+    report_exit(program);
   give_up(program, "client-ended");
   if (!adapter->closing && !adapter->answered && child->exit_status == NOT_FOUND)
     report_broken(adapter, "the program in the client's command was not found");
@@ -602,14 +621,19 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   call->state = WAITING;
   call->named_node = 0;
   program->waiting++;
-  call->deadline_ns = time_monotonic_ns() + adapter->options.timeout_ns;
-  call->prompt_until_ns = time_monotonic_ns() + adapter->options.timeout_ns / PROMPT_FAIL_DIVISOR;
+  call->submitted_ns = time_monotonic_ns();
+  call->deadline_ns = call->submitted_ns + adapter->options.timeout_ns;
+  call->prompt_until_ns = call->submitted_ns + adapter->options.timeout_ns / PROMPT_FAIL_DIVISOR;
   call->callback = callback;
   call->context = context;
 }
 
 const struct adapter_node *adapter_node(const struct adapter *adapter, size_t node) {
   return &adapter->nodes[node];
+}
+
+size_t adapter_node_of(const struct adapter *adapter, size_t client) {
+  return adapter->programs[client % adapter->program_count].node;
 }
 
 bool adapter_has_answered(const struct adapter *adapter) {

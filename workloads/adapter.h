@@ -22,6 +22,15 @@
 
 struct adapter;
 
+/* A program that has exited with an error while it had requests to answer. */
+struct adapter_exit {
+  size_t node; /* From 0 */
+  const char *reason;
+  int64_t sent_ns; /* When the first of those requests was submitted */
+  /* Each of their clients has had an ok since this time, or its program has started since. */
+  int64_t connected_ns;
+};
+
 struct adapter_options {
   const struct system_description *system; /* Must outlive the adapter. */
   const char *const *addresses;            /* "host:port" of each node. Must outlive the adapter. */
@@ -35,6 +44,7 @@ struct adapter_options {
   void (*broken)(void *context, const char *why);
   /* Called if the built-in S3 client cannot go on, through no fault of the store. May be NULL. */
   void (*fatal)(void *context, struct text why);
+  void (*died)(void *context, const struct adapter_exit *exit); /* May be NULL. */
   void *context;
   uint64_t *paged_listings; /* Counts that client's listings of several pages. May be NULL. */
 };
@@ -65,6 +75,9 @@ struct adapter_node {
   char error[200]; /* The last error since the last ok, or "". */
 };
 const struct adapter_node *adapter_node(const struct adapter *adapter, size_t node);
+
+/* Returns the index of the node to which a logical client is connected. */
+size_t adapter_node_of(const struct adapter *adapter, size_t client);
 
 /* Returns true if some program has sent a valid response. */
 bool adapter_has_answered(const struct adapter *adapter);

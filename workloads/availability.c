@@ -15,7 +15,7 @@ const char *availability_rule_name(enum availability_rule rule) {
 
 /* -- Checking the bounds --------------------------------------------------------------------------------- */
 
-static bool is_refusal(const struct operation *operation) {
+bool availability_is_refusal(const struct operation *operation) {
   const enum answer_code code = operation->answer->code;
   if (operation->outcome != OUTCOME_FAIL)
     return false;
@@ -62,7 +62,8 @@ static void judge_operation(const struct operation *operation, size_t position, 
   const bool ended = operation->complete_event != NO_EVENT && operation->complete_time_ns <= period_end_ns;
   const int64_t until_ns = ended ? operation->complete_time_ns : period_end_ns;
   const int64_t waited_ns = until_ns - operation->invoke_time_ns;
-  const bool unknown = ended && operation->outcome == OUTCOME_INFO, refused = ended && is_refusal(operation);
+  const bool unknown = ended && operation->outcome == OUTCOME_INFO,
+             refused = ended && availability_is_refusal(operation);
   result->judged++;
   result->unknown += unknown;
   result->refused += refused;

@@ -52,6 +52,9 @@ enum availability_rule {
   AVAILABILITY_RULES
 };
 
+/* Returns true for a fail that is an error in that sense. */
+bool availability_is_refusal(const struct operation *operation);
+
 /* Returns "answer-time", "errors" or "hand-over". */
 const char *availability_rule_name(enum availability_rule promise);
 

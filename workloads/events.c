@@ -1,5 +1,6 @@
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
@@ -51,20 +52,33 @@ static json_t *nodes_json(const struct client_process *process) {
   return nodes;
 }
 
-void event_counts(const struct client_process *process, const char *event) {
+/* Returns NULL, like nodes_json(), if the process has no open adapter. */
+static json_t *calls_json(struct client_process *process) {
+  if (!process->adapter || process->closing)
+    return NULL;
+  const int64_t slow_ns = time_monotonic_ns() - CLIENT_STATS_MS * NS_PER_MS;
+  for (size_t i = 0; i < process->session_count && !process->final_read; i++) {
+    const struct client_session *session = &process->sessions[i];
+    if (session->busy && session->invoked_ns < slow_ns)
+      tally_note_pending(&process->tally, &session->request.args, adapter_node_of(process->adapter, i) + 1);
+  }
+  return tally_take(&process->tally);
+}
+
+void event_counts(struct client_process *process, const char *event) {
   const uint64_t operations = process->ok + process->fail + process->info;
   /* `written_ns` promises that the history is complete up to now. That holds because each event is
    * timestamped and written in the same loop iteration. */
-  print_event(
-      json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*}", "event", event,
-                "written_ns", (json_int_t)time_monotonic_ns(), "ok", (json_int_t)process->ok, "fail",
-                (json_int_t)process->fail, "info", (json_int_t)process->info, "operations",
-                (json_int_t)operations, "last_ok_ns", (json_int_t)process->last_ok_ns, "outstanding",
-                (json_int_t)process->busy, "writes_ok", (json_int_t)process->writes_ok, "last_write_ns",
-                (json_int_t)process->last_write_ns, "last_refused_write_ns",
-                (json_int_t)process->last_refused_write_ns, "nodes", nodes_json(process), "paged_listings",
-                process->paged_listings > 0 ? json_integer((json_int_t)process->paged_listings) : NULL,
-                "named_oks", process->named_oks > 0 ? json_integer((json_int_t)process->named_oks) : NULL));
+  print_event(json_pack(
+      "{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*, s:o*}", "event", event,
+      "written_ns", (json_int_t)time_monotonic_ns(), "ok", (json_int_t)process->ok, "fail",
+      (json_int_t)process->fail, "info", (json_int_t)process->info, "operations", (json_int_t)operations,
+      "last_ok_ns", (json_int_t)process->last_ok_ns, "outstanding", (json_int_t)process->busy, "writes_ok",
+      (json_int_t)process->writes_ok, "last_write_ns", (json_int_t)process->last_write_ns,
+      "last_refused_write_ns", (json_int_t)process->last_refused_write_ns, "nodes", nodes_json(process),
+      "calls", calls_json(process), "paged_listings",
+      process->paged_listings > 0 ? json_integer((json_int_t)process->paged_listings) : NULL, "named_oks",
+      process->named_oks > 0 ? json_integer((json_int_t)process->named_oks) : NULL));
 }
 
 void event_final_read(size_t items, size_t unread, size_t node, const char *error) {
@@ -75,6 +89,16 @@ void event_final_read(size_t items, size_t unread, size_t node, const char *erro
     json_object_set_new(event, "error", json_string(as_utf8(error)));
   }
   print_event(event);
+}
+
+void event_client_exit(void *context, const struct adapter_exit *exit) {
+  (void)context;
+  /* The programs share the standard error of this process, so their last words are before this offset. */
+  const off_t log_size = lseek(STDERR_FILENO, 0, SEEK_END);
+  print_event(json_pack("{s:s, s:o, s:s, s:I, s:I, s:I, s:I}", "event", "client-exit", "node",
+                        json_sprintf("n%zu", exit->node + 1), "reason", exit->reason, "time_ns",
+                        (json_int_t)time_monotonic_ns(), "sent_ns", (json_int_t)exit->sent_ns, "connected_ns",
+                        (json_int_t)exit->connected_ns, "log_to", (json_int_t)(log_size > 0 ? log_size : 0)));
 }
 
 void event_duplicate_id(const char *message) {

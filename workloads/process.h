@@ -22,6 +22,7 @@
 #include "workloads/adapter.h"
 #include "workloads/final/late_reads.h"
 #include "workloads/final/node_reads.h"
+#include "workloads/final/tally.h"
 #include "workloads/workloads.h"
 
 /* A lock that a client holds or is acquiring (leases.h). */
@@ -100,6 +101,7 @@ struct client_process {
   uint64_t named_oks; /* Successes whose response named its node */
   int64_t last_ok_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
+  struct tally tally; /* Of the load, since the last report. The reference master has none. */
   bool load_ended;
   bool must_read; /* The final read has been requested. */
   bool stopping;  /* No new operations are started. */
@@ -156,10 +158,12 @@ struct client_session *session_queue_pop(struct session_queue *queue);
 void event_ready(void);
 void event_idle(void);
 void event_one_node(const struct client_session *session);
-void event_counts(const struct client_process *process, const char *event);
+void event_counts(struct client_process *process, const char *event);
 /* Prints the "final-read" event. `node` (from 1) and `error` identify a node that left items unread, and are
  * used only if `unread` is not 0. */
 void event_final_read(size_t items, size_t unread, size_t node, const char *error);
+/* Has the signature of adapter_options.died. */
+void event_client_exit(void *context, const struct adapter_exit *exit);
 void event_duplicate_id(const char *message);
 void event_error(const char *message);
 

@@ -82,6 +82,7 @@ static int open_adapter(struct client_process *process, size_t clients, size_t f
                                          .timeout_ns = request_timeout_ns(options),
                                          .broken = on_broken,
                                          .fatal = on_fatal,
+                                         .died = event_client_exit,
                                          .context = process,
                                          .paged_listings = &process->paged_listings};
   return adapter_open(&process->loop, &wanted, adapter, error);
@@ -180,6 +181,7 @@ void sessions_free(struct client_process *process) {
     bytes_free(&process->sessions[i].postponed.value);
   }
   hash_table_free(&process->torn_files, sizeof(uint64_t));
+  tally_free(&process->tally);
   free(process->sessions);
 }
 
@@ -405,6 +407,8 @@ static void complete(struct client_session *session, const struct reply *given) 
   process->named_oks += reply->outcome == OUTCOME_OK && reply->named_node != 0;
   count_write(session, reply, now_ns);
   count_read(session, reply, now_ns);
+  if (session->adapter && !process->final_read)
+    tally_count(&process->tally, &session->request.args, reply);
   process->busy--;
   session->busy = false;
   session->connected = reply->outcome != OUTCOME_INFO;

@@ -52,6 +52,10 @@ bool anomaly_is_loss(const char *anomaly) {
          is_named(anomaly, ANOMALY_LOST_APPEND);
 }
 
+const char *anomaly_without_loss(const char *anomaly) {
+  return anomaly_is_loss(anomaly) ? anomaly_name(ANOMALY_STALE_READ) : anomaly;
+}
+
 bool anomaly_is_unwritten(const char *anomaly) {
   return is_named(anomaly, ANOMALY_UNWRITTEN_VALUE) || is_named(anomaly, ANOMALY_UNEXPECTED_ITEM);
 }

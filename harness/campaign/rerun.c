@@ -12,12 +12,13 @@
 #include <unistd.h>
 
 #include "base/process/spawn.h"
+#include "harness/common/crowd.h"
 #include "harness/common/stops.h"
 #include "harness/store/store.h"
 
 #define ERROR_LINES 5
 
-void rerun_start(struct rerun *child, char *const *words, int text) {
+void rerun_start(struct rerun *child, char *const *words, int text, int member) {
   *child = (struct rerun){.words = words, .pid = -1, .output = -1, .errors = -1};
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0)
@@ -33,6 +34,7 @@ void rerun_start(struct rerun *child, char *const *words, int text) {
     dup2(nothing, STDIN_FILENO);
     dup2(text >= 0 ? text : nothing, STDERR_FILENO);
     dup2(ends[1], STDOUT_FILENO);
+    crowd_bequeath(member);
     execv(program, words);
     _exit(EXIT_HARNESS);
   }
@@ -115,6 +117,6 @@ json_t *rerun_finish(struct rerun *child, struct error *error) {
 
 json_t *rerun(char *const *words, struct error *error) {
   struct rerun child;
-  rerun_start(&child, words, -1);
+  rerun_start(&child, words, -1, -1);
   return rerun_finish(&child, error);
 }

@@ -17,8 +17,8 @@ struct rerun {
 };
 
 /* Starts assay with the NULL-terminated arguments `words` ("assay", "run", …), which must include --json. Its
- * standard error goes to the descriptor `text`, unless that is -1. */
-void rerun_start(struct rerun *child, char *const *words, int text);
+ * standard error goes to the descriptor `text`, unless that is -1. `member` is from crowd_admit(), or -1. */
+void rerun_start(struct rerun *child, char *const *words, int text, int member);
 
 /* Waits briefly for output of the children, and forwards stop requests to them. */
 void rerun_poll(struct rerun *const *children, size_t count);

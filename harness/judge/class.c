@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "harness/check/explanation.h"
-#include "harness/check/losses/losses.h"
 #include "harness/common/document.h"
 #include "harness/judge/places/places.h"
+#include "harness/judge/verdict/crashes.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
 
@@ -18,14 +18,21 @@ static bool has_title(const char *class, const char *title) {
 
 static bool is_of_data(const char *class) {
   return has_title(class, CLASS_LOST) || has_title(class, CLASS_UNEXPECTED) ||
-         has_title(class, usual_classes[CHECK_HISTORY]);
+         has_title(class, CLASS_STALE) || has_title(class, usual_classes[CHECK_HISTORY]);
 }
 
 bool class_exists(const char *name) {
-  bool exists = is_of_data(name) || has_title(name, CLASS_RESTART) || has_title(name, CLASS_PANIC);
+  bool exists = is_of_data(name) || has_title(name, CLASS_RESTART) || has_title(name, CLASS_PANIC) ||
+                has_title(name, CLASS_OTHER_PANIC);
   for (enum check check = 0; check < CHECKS; check++)
     exists |= has_title(name, usual_classes[check] ?: "violation");
   return exists;
+}
+
+bool class_is_panic(const char *name) {
+  if (has_title(name, usual_classes[CHECK_CRASH]) && strstr(name, ": "))
+    return reason_is_fatal_signal(strstr(name, ": ") + strlen(": "));
+  return has_title(name, CLASS_PANIC) || has_title(name, CLASS_OTHER_PANIC);
 }
 
 /* Returns the violation that a result stands for, without its texts. */
@@ -56,8 +63,8 @@ struct class_name class_title(const json_t *result) {
   return class_exists(name.text) ? name : (struct class_name){"violation"};
 }
 
-/* A system that does not recover has no final read, so its run may hide a loss. A replica that lags can make
- * the final read miss items. */
+/* A system that does not recover has no final read, so its run may hide a loss. One bug often gives a stale
+ * read in one run, and other inconsistent responses in the next. */
 static bool wrong_data_recurs(const json_t *original, const char *wanted, const json_t *result,
                               const char *found) {
   const json_t *read = json_object_get(result, "final_read");
@@ -70,9 +77,7 @@ static bool wrong_data_recurs(const json_t *original, const char *wanted, const 
     return is_loss || (!read && has_two_writers);
   if (has_title(wanted, CLASS_UNEXPECTED) || has_title(found, CLASS_UNEXPECTED))
     return has_title(wanted, CLASS_UNEXPECTED) && has_title(found, CLASS_UNEXPECTED);
-  const bool is_certain = has_two_writers || losses_are_certain(read) ||
-                          anomaly_is_loss(document_string(result, "anomaly", NULL));
-  return !(is_loss && is_certain) || !json_object_get(original, "final_read");
+  return !is_loss || !json_object_get(original, "final_read");
 }
 
 static struct log_message first_line(const json_t *result, size_t node) {

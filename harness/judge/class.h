@@ -19,6 +19,9 @@ bool class_recurs(const json_t *original, const json_t *result);
 /* Returns true if class_name() can return such a name. */
 bool class_exists(const char *name);
 
+/* Returns true for the class of a panic or a fatal signal. */
+bool class_is_panic(const char *name);
+
 /* Returns a new array with a copy of the result for each violation in it, the worst first. Each copy has that
  * violation as its own. The classes also tell the features of S3 and the phenomena of transactions apart.
  * Omits the checks in the bit set `exempt`. */

@@ -28,11 +28,11 @@ static const struct {
               {"has_session_token", offsetof(struct stored_run, outcome.has_session_token)}};
 
 /* Returns the sizes of the files that could look harmless if they were missing or truncated. */
-static json_t *file_sizes(const char *run, bool has_log_errors) {
+static json_t *file_sizes(const char *run) {
   struct words names = {0};
   json_t *sizes = json_object();
   words_add(&names, "events.jsonl");
-  for (int node = 1; has_log_errors && node <= CLUSTER_NODES_MAX; node++)
+  for (int node = 1; node <= CLUSTER_NODES_MAX; node++)
     words_add(&names, "nodes/n%d/log", node);
   for (int process = 0; process < CLIENT_PROCESSES_MAX; process++)
     words_add(&names, PARTS "client-%d.jsonl", process);
@@ -51,15 +51,15 @@ void evidence_write(const struct run_evidence *evidence) {
   const struct system_description *system = evidence->settings->cluster.system;
   const struct runner_outcome *outcome = evidence->outcome;
   const struct stored_run all = {.settings = *evidence->settings, .system = *system, .outcome = *outcome};
-  json_t *document = json_pack(
-      "{s:i, s:s, s:s?, s:b, s:i, s:b, s:s?, s:s?, s:s, s:s, s:I, s:o}", "evidence", FORMAT_VERSION, "system",
-      as_utf8(system->name), "model", system->model, "has_probe", system->probe != NULL, "serving_nodes",
-      (int)system_serving_nodes(system, (size_t)all.settings.cluster.nodes), "finished",
-      outcome->ending == RUNNER_FINISHED, "error",
-      outcome->ending == RUNNER_FAILED ? as_utf8(outcome->message) : NULL, "teardown_error",
-      outcome->teardown.code != 0 ? as_utf8(outcome->teardown.message) : NULL, "mount_warning",
-      as_utf8(outcome->mount_warning), "link", outcome->link, "responses", (json_int_t)evidence->responses,
-      "sizes", file_sizes(evidence->run, system->log_errors != NULL));
+  json_t *document =
+      json_pack("{s:i, s:s, s:s?, s:b, s:i, s:b, s:s?, s:s?, s:s, s:s, s:I, s:o}", "evidence", FORMAT_VERSION,
+                "system", as_utf8(system->name), "model", system->model, "has_probe", system->probe != NULL,
+                "serving_nodes", (int)system_serving_nodes(system, (size_t)all.settings.cluster.nodes),
+                "finished", outcome->ending == RUNNER_FINISHED, "error",
+                outcome->ending == RUNNER_FAILED ? as_utf8(outcome->message) : NULL, "teardown_error",
+                outcome->teardown.code != 0 ? as_utf8(outcome->teardown.message) : NULL, "mount_warning",
+                as_utf8(outcome->mount_warning), "link", outcome->link, "responses",
+                (json_int_t)evidence->responses, "sizes", file_sizes(evidence->run));
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
     json_object_set_new(document, truths[i].name, json_boolean(*((const bool *)&all + truths[i].offset)));
   json_t *actions = json_array();
@@ -148,7 +148,7 @@ static void take_document(struct stored_run *stored) {
            document_string(document, "mount_warning", ""));
   snprintf(outcome->link, sizeof outcome->link, "%s", document_string(document, "link", ""));
   stored->evidence.responses = document_integer(document, "responses", 0);
-  json_t *sizes = file_sizes(stored->evidence.run, true), *size;
+  json_t *sizes = file_sizes(stored->evidence.run), *size;
   char *history = store_run_history(stored->evidence.run);
   const char *name;
   json_object_foreach(json_object_get(document, "sizes"), name, size) {

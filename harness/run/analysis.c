@@ -18,6 +18,7 @@
 #include "harness/judge/verdict/effects.h"
 #include "harness/report/report.h"
 #include "harness/store/logs/errors.h"
+#include "harness/store/logs/panics.h"
 #include "harness/store/parts.h"
 #include "harness/store/recorded_schedule.h"
 #include "harness/store/store.h"
@@ -60,8 +61,11 @@ static void read_history(struct analysis *analysis, const char *path) {
   }
   analysis->evidence.traffic = &analysis->traffic;
   analysis->evidence.count_seconds = time_seconds_since(counting_ns);
-  if (analysis->timeline.final_read.began_ns != 0)
+  if (analysis->timeline.final_read.began_ns != 0) {
     analysis->evidence.losses = losses_count(analysis->history, analysis->timeline.final_read.began_ns);
+    document_set(analysis->evidence.losses, "unread", analysis->timeline.final_read.unread);
+    losses_note_gap(analysis->evidence.losses, analysis->history, &analysis->timeline);
+  }
   analysis->evidence.history = analysis->history;
   analysis->evidence.statistics = &analysis->statistics;
 }
@@ -79,7 +83,9 @@ static void check_availability(struct analysis *analysis) {
 static void find_crashes(struct analysis *analysis) {
   const struct settings *settings = analysis->evidence.settings;
   const char *pattern = settings->cluster.system->log_errors;
-  analysis->evidence.crashes = crashes_find(settings, &analysis->timeline, analysis->history);
+  json_t *logged = log_panics_find(analysis->evidence.run);
+  analysis->evidence.crashes = crashes_find(settings, &analysis->timeline, analysis->history, logged);
+  json_decref(logged);
   if (pattern)
     analysis->evidence.log_errors = log_errors_find(analysis->evidence.run, pattern, &analysis->error);
   /* The pattern may have matched a secret, which is masked by now. */

@@ -15,6 +15,7 @@
 #include "base/version.h"
 #include "harness/cluster/version.h"
 #include "harness/common/commands.h"
+#include "harness/common/crowd.h"
 #include "harness/common/document.h"
 #include "harness/common/secure.h"
 #include "harness/common/stops.h"
@@ -277,6 +278,7 @@ static int run(const struct settings *settings, const struct guard *guard, json_
 }
 
 int run_here(const struct settings *settings, int argc, char **argv) {
+  crowd_member(); /* The programs that the run starts must not count as a run. */
   json_t *line = command_line_json(argc, argv);
   struct error error = {0};
   char *directory = NULL, *command = settings_command(settings);

@@ -138,7 +138,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"live-within", FLAG_DURATION, &s->live_within_ns, "TIME",
        "time for all nodes and clients to recover after the last fault is healed (default 30s)", 1e9, 3600e9},
       {"crashes", FLAG_STRING, &s->crashes_name, "MODE",
-       "which node crashes fail the run: fail (all), without-fault, panic (also one after a restart), ignore (default without-fault; panic in a search; fail for the reference master)",
+       "which node crashes fail the run: fail (all), panic (panics, and exits without a fault), without-fault, ignore (default panic; fail for the reference master)",
        0, 0},
       {"availability", FLAG_STRING, &s->availability_name, "MODE",
        "availability bounds without faults (docs/reference/verdicts-and-results.md): require, report or off (default: "
@@ -279,7 +279,7 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
                                       [CRASHES_PANIC] = "panic",
                                       [CRASHES_FAIL] = "fail",
                                       [CRASHES_IGNORE] = "ignore"};
-  s->crashes = s->cluster.system->traits.exits_cleanly ? CRASHES_FAIL : CRASHES_WITHOUT_FAULT;
+  s->crashes = s->cluster.system->traits.exits_cleanly ? CRASHES_FAIL : CRASHES_PANIC;
   if (!s->crashes_name)
     return 0;
   for (s->crashes = CRASHES_WITHOUT_FAULT; s->crashes <= CRASHES_IGNORE; s->crashes++)

@@ -79,13 +79,17 @@ int strict_check_flags(const struct strictness *strictness, struct error *error)
   return status;
 }
 
-static bool is_rejected(const struct strictness *strictness, const struct warning_kind *kind) {
+bool strict_allows(const struct strictness *strictness, const char *code) {
   struct words codes = words_of_lists(strictness->allowed.items);
-  bool rejects = strictness->is_on && kind->weakens;
+  bool allows = false;
   for (size_t i = 0; i < codes.count; i++)
-    rejects &= strict_find_kind(codes.items[i]) != kind;
+    allows |= strict_find_kind(codes.items[i]) == strict_find_kind(code);
   words_free(&codes);
-  return rejects;
+  return allows;
+}
+
+static bool is_rejected(const struct strictness *strictness, const struct warning_kind *kind) {
+  return strictness->is_on && kind->weakens && !strict_allows(strictness, kind->code);
 }
 
 void strict_collect(const struct strictness *strictness, const struct warning_kind *kind,

@@ -26,6 +26,9 @@ struct strictness {
 /* Returns ERR_BAD_INPUT for an unknown code. */
 int strict_check_flags(const struct strictness *strictness, struct error *error);
 
+/* Returns true if --allow names the code. */
+bool strict_allows(const struct strictness *strictness, const char *code);
+
 /* Adds the warning's code to the comma-separated `codes` if --strict rejects it, unless it is there. */
 void strict_collect(const struct strictness *strictness, const struct warning_kind *kind,
                     struct bytes *codes);

@@ -416,3 +416,74 @@ Test(losses, sequential_orders_writes_only_within_a_process) {
     history_free(history);
   }
 }
+
+/* ---- Loss or lag ---- */
+
+/* Returns the final read of a set that n1 and n2 got 40 elements for, in 4 s. n2 lacks those from `first` to
+ * `last`. */
+static json_t *read_with_missing(int first, int last) {
+  struct bytes lines = {0}, all = {0}, some = {0};
+  const char *format =
+      "{\"process\":0,\"time\":%lld,\"type\":\"%s\",\"f\":\"%s\",\"key\":\"k\",\"value\":%s%s}\n";
+  bytes_append_format(&lines, "{\"history\":1,\"model\":\"set\"}\n");
+  long long time_ns = 0;
+  for (int element = 1; element <= 40; element++, time_ns += 100 * NS_PER_MS) {
+    char value[16];
+    snprintf(value, sizeof value, "%d", element);
+    bytes_append_format(&lines, format, time_ns, "invoke", "add", value, "");
+    bytes_append_format(&lines, format, time_ns + 1, "ok", "add", value, ",\"node\":1");
+    bytes_append_format(&all, "%c%d", all.size > 0 ? ',' : '[', element);
+    if (element < first || element > last)
+      bytes_append_format(&some, "%c%d", some.size > 0 ? ',' : '[', element);
+  }
+  const struct timeline timeline = {.node_count = 2, .final_read.began_ns = time_ns};
+  bytes_append_format(&lines, format, time_ns, "invoke", "read", "null", "");
+  bytes_append_format(&lines, format, time_ns + 1, "ok", "read", (const char *)all.data, "],\"node\":1");
+  bytes_append_format(&lines, format, time_ns + 2, "invoke", "read", "null", "");
+  bytes_append_format(&lines, format, time_ns + 3, "ok", "read", (const char *)some.data, "],\"node\":2");
+  struct history *history;
+  struct error error;
+  cr_assert_eq(history_parse("example", (const char *)lines.data, lines.size, &history, NULL, &error), 0,
+               "%s", error.message);
+  json_t *losses = losses_count(history, time_ns);
+  losses_note_gap(losses, history, &timeline);
+  history_free(history);
+  bytes_free(&lines);
+  bytes_free(&all);
+  bytes_free(&some);
+  return losses;
+}
+
+Test(losses, a_node_that_lacks_only_older_items_does_not_lag) {
+  static const struct {
+    int first, last;
+    bool is_lost;
+  } cases[] = {{38, 40}, {25, 40}, {2, 40}, {10, 12, true}, {1, 31, true}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    json_t *losses = read_with_missing(cases[i].first, cases[i].last);
+    cr_expect_eq(number_of(losses, "lost_at_some_nodes"), cases[i].last - cases[i].first + 1);
+    cr_expect_eq(losses_are_certain(losses), cases[i].is_lost, "case %zu", i);
+    json_decref(losses);
+  }
+}
+
+Test(losses, a_write_is_not_lost_if_a_complete_final_read_lacks_nothing) {
+  static const struct {
+    int unread;
+    enum guarantee writes;
+    const char *anomaly;
+  } cases[] = {{0, GUARANTEE_HOLDS, "stale read"},
+               {1, GUARANTEE_HOLDS, "lost write"},
+               {0, GUARANTEE_FAILS, "lost write"}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    json_t *losses = json_pack("{s:i, s:i, s:i}", "acknowledged", 9, "lost", 0, "unread", cases[i].unread);
+    struct check_result check = {.verdict = VERDICT_INVALID,
+                                 .anomaly = "lost write",
+                                 .weaker = {.writes = cases[i].writes, .has_loss = true}};
+    losses_correct_levels(losses, &check);
+    cr_expect_str_eq(check.anomaly, cases[i].anomaly);
+    cr_expect_eq(check.weaker.has_loss, anomaly_is_loss(cases[i].anomaly));
+    check_result_free(&check);
+    json_decref(losses);
+  }
+}

@@ -224,10 +224,10 @@ static void probe_nodes(uv_timer_t *timer) {
     struct reader_state *reader = &read->readers[i];
     struct reading *reading = &reader->reading;
     reading_begin(reading, process->plan, read->nodes[node].answered_item);
-    /* After a late fail on the unused key, ask once for an item that the node has answered, because it may
-     * own only some keys. */
-    const bool late = process->sessions[i].last_read == READ_LATE && read->nodes[node].serves;
-    reader->probing = !(late && reader->probing);
+    /* After a fail on the unused key, ask once for an item that the node has answered, because it may own
+     * only some keys. */
+    const bool has_failed = process->sessions[i].last_read != READ_ANSWERED && read->nodes[node].serves;
+    reader->probing = !(has_failed && reader->probing);
     const struct arguments probe = reader->probing ? reading_probe(reading) : reading_next(reading);
     session_submit(&process->sessions[i], &probe);
   }

@@ -54,14 +54,6 @@ static double quota_of_cores(void) {
               allotted > 0 ? allotted : INFINITY);
 }
 
-int64_t capacity_idle_percent(struct processor_ticks since) {
-  const struct processor_ticks now = processor_ticks();
-  if (now.all <= since.all || now.idle < since.idle ||
-      cgroup_processor_limit("/proc/self/cgroup", "/sys/fs/cgroup") < now.cores)
-    return 0;
-  return (int64_t)(100 * (now.idle - since.idle) / (now.all - since.all));
-}
-
 int64_t capacity_review(struct capacity *capacity, int64_t run_ns) {
   const int64_t period_ns = capacity->sampled_ns - capacity->began_ns;
   const struct processor_ticks now = processor_ticks(), *before = &capacity->times;

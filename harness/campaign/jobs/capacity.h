@@ -28,10 +28,6 @@ struct capacity {
   size_t most_runs;
 };
 
-/* Returns the unused share of the processors since then. Under a quota that says nothing, and the result is
- * 0. */
-int64_t capacity_idle_percent(struct processor_ticks since);
-
 void capacity_begin(struct capacity *capacity);
 /* Call this several times a second. */
 void capacity_sample(struct capacity *capacity, size_t runs);

@@ -5,8 +5,10 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "harness/campaign/jobs/overload.h"
+#include "harness/common/crowd.h"
 #include "harness/common/live.h"
 #include "harness/common/stops.h"
 #include "harness/judge/verdict/verdict.h"
@@ -110,13 +112,24 @@ void job_free(struct job *job) {
 
 /* ---- The life of a job ---- */
 
+/* All runs of this process share the machine, whichever queue they belong to. */
+static int own_crowd(void) {
+  static int crowd = -1;
+  if (crowd < 0)
+    crowd = crowd_open();
+  return crowd;
+}
+
 static void start(struct jobs *jobs, struct job *job, enum job_state state) {
   for (struct job *other = jobs->first; other; other = other->next)
     if (other->state == JOB_RUNNING)
       other->is_crowded = job->is_crowded = true;
   job->state = state;
   job->began_ns = time_monotonic_ns();
-  rerun_start(&job->child, job->words.items, job->text);
+  const int member = crowd_admit(own_crowd());
+  rerun_start(&job->child, job->words.items, job->text, member);
+  if (member >= 0)
+    close(member);
 }
 
 /* Returns true if the job needs a repeat, and ends it otherwise. */
@@ -151,9 +164,6 @@ static void finish(struct jobs *jobs, struct job *job) {
   }
   if (job->state == JOB_RUNNING) {
     job->result = result;
-    if (job->is_crowded)
-      json_object_update_missing_new(
-          result, json_pack("{s:I}", IDLE_PERCENT, (json_int_t)capacity_idle_percent(job->ticks)));
     if (!review(jobs, job))
       jobs->allowance += 1 / jobs->allowance;
     return;
@@ -170,7 +180,8 @@ static void finish(struct jobs *jobs, struct job *job) {
   job->result = result;
 }
 
-/* Starts what may start now. A repeat waits until all other runs have ended. */
+/* Starts what may start now. A repeat waits until all other runs have ended, and nothing starts while a
+ * run waits for that. */
 static void advance(struct jobs *jobs, struct live *live) {
   for (struct job *job = jobs->first; job; job = job->next) {
     const bool is_unwanted = stops_count() > 0 || job->is_cancelled;
@@ -183,10 +194,9 @@ static void advance(struct jobs *jobs, struct live *live) {
       job->state = JOB_ENDED;
       job->result = job->settings ? recover_result(job) : NULL;
     } else if (job->state == JOB_QUEUED && repeating + count_in(jobs, JOB_SUSPECTED) == 0 &&
-               running < jobs_at_once(jobs)) {
+               running < jobs_at_once(jobs) && !crowd_has(own_crowd(), CROWD_WAITING)) {
       jobs->has_reduced = false;
       job->limit = jobs_at_once(jobs);
-      job->ticks = processor_ticks();
       start(jobs, job, JOB_RUNNING);
     }
   }

@@ -25,8 +25,7 @@ struct job {
 
   enum job_state { JOB_QUEUED, JOB_RUNNING, JOB_SUSPECTED, JOB_REPEATING, JOB_ENDED } state;
   bool is_crowded, is_cancelled;
-  int64_t limit;                /* jobs_at_once() when it started */
-  struct processor_ticks ticks; /* Likewise */
+  int64_t limit; /* jobs_at_once() when it started */
   struct rerun child;
   struct job *next;
 };

@@ -3,29 +3,6 @@
 #include <string.h>
 
 #include "base/operations/consistency.h"
-#include "harness/judge/places/places.h"
-
-#define IDLE_PERCENT_MAX 50
-
-static bool mentions(const char *text, const char *const *words) {
-  while (*words && !strcasestr(text, *words))
-    words++;
-  return *words != NULL;
-}
-
-static bool speaks_of_shortage(const json_t *result, const char *class) {
-  static const char *const words[] = {"timeout",  "timed out", "deadline", "expired",  "watchdog",
-                                      "too long", "slow",      "memory",   "resource", "too many",
-                                      "in use",   "signal 9",  NULL};
-  return mentions(class, words) ||
-         (strcmp(class, CLASS_RESTART) == 0 && mentions(document_string(result, RESTART_FAILURE, ""), words));
-}
-
-/* A panic or a failed restart often needs a rare state of the files, and is then unlikely to recur. */
-static bool is_defect(const json_t *result, const char *class) {
-  static const char *const defects[] = {CLASS_PANIC, CLASS_RESTART, "signal 11", NULL};
-  return mentions(class, defects) && !speaks_of_shortage(result, class);
-}
 
 /* If reads may be stale, a write is lost only by the time of the final read. */
 static bool may_be_lag(const json_t *result, const char *class) {
@@ -34,8 +11,21 @@ static bool may_be_lag(const json_t *result, const char *class) {
                     NULL);
   if (text_begins(text_of(class), text_of(CLASS_UNEXPECTED)))
     return false;
-  return level.bound_ns > 0 ||
-         (consistency_allows_stale_reads(level) && text_begins(text_of(class), text_of(CLASS_LOST)));
+  const bool is_missing =
+      text_begins(text_of(class), text_of(CLASS_LOST)) || text_begins(text_of(class), text_of(CLASS_STALE));
+  return level.bound_ns > 0 || (consistency_allows_stale_reads(level) && is_missing);
+}
+
+static enum overload_effect effect_on_recovery(const json_t *result, const char *class) {
+  const json_t *crowded = json_object_get(result, RECOVERY_CROWDED);
+  /* The cluster has had its time without other runs. */
+  if (json_is_false(crowded))
+    return OVERLOAD_NONE;
+  /* A failed restart often needs a rare state of the files, and is then unlikely to recur. */
+  if (strcmp(class, CLASS_RESTART) == 0)
+    return crowded ? OVERLOAD_SYMPTOM : OVERLOAD_NONE;
+  /* A replica that did not catch up got no more time, so it may be a rare hang. */
+  return document_is(result, "replicas", "not comparable") ? OVERLOAD_SYMPTOM : OVERLOAD_DEADLINE;
 }
 
 static enum overload_effect effect_of(const json_t *result, enum check check, const char *class) {
@@ -45,13 +35,11 @@ static enum overload_effect effect_of(const json_t *result, enum check check, co
   case CHECK_FEATURE:
     return may_be_lag(result, class) ? OVERLOAD_SYMPTOM : OVERLOAD_NONE;
   case CHECK_LIVENESS:
-    if (strcmp(class, CLASS_RESTART) != 0)
-      return OVERLOAD_DEADLINE;
-    return is_defect(result, class) ? OVERLOAD_NONE : OVERLOAD_SYMPTOM;
+    return effect_on_recovery(result, class);
   case CHECK_CALM:
     return OVERLOAD_DEADLINE;
   case CHECK_CRASH:
-    return is_defect(result, class) ? OVERLOAD_NONE : OVERLOAD_SYMPTOM;
+    return class_is_panic(class) ? OVERLOAD_NONE : OVERLOAD_SYMPTOM;
   case CHECK_REPLICAS: /* The reference master's replicas are compared at one index. */
     return json_object_get(result, "system") ? OVERLOAD_SYMPTOM : OVERLOAD_NONE;
   case CHECK_MEMBERS:
@@ -71,12 +59,8 @@ enum overload_effect overload_effect_of(const json_t *violation) {
 }
 
 bool overload_imitates(const json_t *violation) {
-  const enum overload_effect effect = overload_effect_of(violation);
-  const enum check check = class_check(violation);
-  const bool has_message = check == CHECK_LOG || check == CHECK_CRASH || check == CHECK_LIVENESS;
-  return effect == OVERLOAD_DEADLINE ||
-         (effect == OVERLOAD_SYMPTOM &&
-          (!has_message || speaks_of_shortage(violation, class_name(violation).text)));
+  return overload_effect_of(violation) != OVERLOAD_NONE ||
+         strcmp(class_name(violation).text, usual_classes[CHECK_LIVENESS]) == 0;
 }
 
 static bool has_violation(const json_t *result, bool is_explained) {
@@ -131,18 +115,14 @@ void overload_compare(const json_t *crowded, json_t *alone, const struct strictn
   FOR_EACH_ENTRY (entry, &before) {
     const enum overload_effect effect = effect_of_entry(crowded, entry);
     const bool is_open_crash = entry->check == CHECK_CRASH && entry->status == IS_UNDECIDED;
-    const bool is_hang = effect == OVERLOAD_DEADLINE && entry->check == CHECK_LIVENESS &&
-                         document_integer(crowded, IDLE_PERCENT, 0) > IDLE_PERCENT_MAX;
     if ((effect == OVERLOAD_NONE && !is_open_crash) || shows(&judgement, entry))
       continue;
-    if (effect == OVERLOAD_DEADLINE && !is_hang && (has_passed || result_is_invalid(alone))) {
+    if (effect == OVERLOAD_DEADLINE && (has_passed || result_is_invalid(alone))) {
       is_dismissed = true;
       continue;
     }
     judgement_copy(&judgement, entry);
-    leave_undecided(alone, &judgement.entries[judgement.count - 1], run,
-                    is_hang ? "did not recur alone, but the machine was mostly idle, so it may be a rare hang"
-                            : "did not recur alone");
+    leave_undecided(alone, &judgement.entries[judgement.count - 1], run, "did not recur alone");
   }
   judgement.check = CHECK_COMPLETION;
   if (is_dismissed || (has_passed && !result_is_invalid(crowded)))

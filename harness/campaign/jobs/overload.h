@@ -8,8 +8,6 @@
 /* The members of a result that name the run that it replaces, and the violations that remain undecided. */
 #define CROWDED_RUN "crowded_run"
 #define UNCONFIRMED "unconfirmed"
-/* The member of a crowded result with the share of processor time that was unused during its run. */
-#define IDLE_PERCENT "idle_percent"
 
 enum overload_effect {
   OVERLOAD_NONE,     /* No delay can cause it. */
@@ -30,8 +28,7 @@ bool overload_imitates(const json_t *violation);
 void overload_doubt(json_t *crowded, const char *spared);
 
 /* Adds to the result of a run alone what only the crowded one showed. A missed deadline becomes a caveat. A
- * symptom may be a rare bug, and so stays undecided, as does a hang on an idle machine. `strict` may be NULL.
- */
+ * symptom may be a rare bug, and so stays undecided. `strict` may be NULL. */
 void overload_compare(const json_t *crowded, json_t *alone, const struct strictness *strict);
 
 #endif

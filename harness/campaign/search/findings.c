@@ -62,11 +62,18 @@ static bool may_share_place(const struct finding *finding, const struct finding_
          strcmp(finding->key.failure.text, key->failure.text) == 0;
 }
 
+/* A bug that gives inconsistent responses gives only stale reads in some runs. The reverse would let a known
+ * stale read hide worse. */
+static bool includes_class(const char *own, const char *class) {
+  return strcmp(own, class) == 0 ||
+         (strcmp(own, usual_classes[CHECK_HISTORY]) == 0 && strcmp(class, CLASS_STALE) == 0);
+}
+
 static bool matches(const struct finding *finding, const struct finding_key *key) {
   const char *own = class_message(finding->key.class.text), *message = class_message(key->class.text);
   /* A partition is only one way to a place. */
   const unsigned kinds = finding->key.kinds & (finding->key.crash ? kinds_named("power-loss") : ~0u);
-  if (strcmp(finding->key.class.text, key->class.text) == 0 ||
+  if (includes_class(finding->key.class.text, key->class.text) ||
       ((finding->key.crash || !finding->known) &&
        (is_same_exit(&finding->key, key) || is_same_exit(key, &finding->key))))
     return message || (kinds_include(key->kinds, kinds) && covers_place(&finding->key, key)) ||

@@ -62,9 +62,6 @@ static void launch(struct search *search, struct task *given, const char *title)
   const int64_t elapsed_s = (time_monotonic_ns() - search->began_ns) / NS_PER_S;
   const int64_t budget_s = settings->search_ns / NS_PER_S;
   settings->required = (struct flag_list){0}; /* The search as a whole must meet --require. */
-  if (!settings->crashes_name && !settings->cluster.system->traits.exits_cleanly &&
-      !settings->cluster.system->external)
-    settings->crashes_name = "panic";
   char *command = settings_command(settings), name[120];
   fprintf(search->series.out, "[%" PRId64 ":%02d of %" PRId64 ":%02d] %s: %s\n", elapsed_s / 60,
           (int)(elapsed_s % 60), budget_s / 60, (int)(budget_s % 60), title, command);

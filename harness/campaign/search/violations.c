@@ -35,7 +35,8 @@ void search_discard(const struct search *search, json_t *result) {
   discard(result, CROWDED_RUN);
 }
 
-/* A node that crashes at every start makes the test itself fail, which a search would otherwise tolerate. */
+/* A node that crashes at every start makes the test itself fail, which a search would otherwise tolerate.
+ * It must not tolerate a run that has lost the evidence of a possible defect either. */
 static void note_undecided(struct search *search, const json_t *result, unsigned exempt) {
   struct judgement judgement = result_judgement(result);
   FOR_EACH_ENTRY (entry, &judgement) {
@@ -45,6 +46,10 @@ static void note_undecided(struct search *search, const json_t *result, unsigned
     if (document_lists(json_object_get(result, UNCONFIRMED), entry->class.text))
       bytes_append_format(&search->undecided, "%s Replay that run, or lower --jobs.",
                           entry->text + strlen("Unknown: "));
+    else if (strcmp(entry->class.text, CLASS_CLIENT_EXIT) == 0 ||
+             strcmp(entry->class.text, CLASS_ERASED_LOG) == 0)
+      bytes_append_format(&search->undecided, "%s See %s.", entry->text + strlen("Unknown: "),
+                          document_string(result, "run", ""));
     else if (entry->check == CHECK_CRASH)
       bytes_append_format(&search->undecided, "a node crashed in %s, where the test itself failed too.",
                           document_string(result, "run", ""));

@@ -8,22 +8,61 @@
 
 #define LIKELY_DELAY_NS (5 * NS_PER_S)
 #define POSSIBLE_DELAY_NS (30 * NS_PER_S)
+#define LAST_WRITES_NS NS_PER_S
+#define ALL_NODES (-1)
 
-/* Counts again, as if the load had got no acknowledgement after `until_ns`. */
-static int64_t count_lost_before(const struct history *history, int64_t until_ns, int64_t final_read_ns) {
+struct extent {
+  int64_t acknowledged, lost;
+};
+
+/* Counts again, as if the load had got no acknowledgement after `until_ns`, and only `node` had answered the
+ * final read. */
+static struct extent count_part(const struct history *history, int64_t until_ns, int64_t final_read_ns,
+                                int32_t node) {
   struct history view = *history;
   const size_t size = history->count * sizeof *history->operations;
   view.operations = memcpy(xmalloc(size), history->operations, size);
-  for (struct operation *at = view.operations; at < view.operations + view.count; at++)
-    if (at->outcome == OUTCOME_OK && at->complete_time_ns > until_ns && at->invoke_time_ns < final_read_ns)
+  for (struct operation *at = view.operations; at < view.operations + view.count; at++) {
+    const bool is_final = at->invoke_time_ns >= final_read_ns;
+    if (!is_final && at->outcome == OUTCOME_OK && at->complete_time_ns > until_ns)
       at->outcome = OUTCOME_INFO;
+    if (is_final && node != ALL_NODES && at->node != node)
+      at->outcome = OUTCOME_INFO;
+  }
   json_t *losses = losses_count(&view, final_read_ns);
-  const int64_t lost =
-      document_integer(losses, "lost", 0) - document_integer(losses, "lost_unacknowledged", 0);
-  assert(lost >= 0);
+  const struct extent extent = {document_integer(losses, "acknowledged", 0),
+                                document_integer(losses, "lost", 0) -
+                                    document_integer(losses, "lost_unacknowledged", 0)};
+  assert(extent.lost >= 0);
   json_decref(losses);
   free(view.operations);
-  return lost;
+  return extent;
+}
+
+static int64_t count_lost_before(const struct history *history, int64_t until_ns, int64_t final_read_ns) {
+  return count_part(history, until_ns, final_read_ns, ALL_NODES).lost;
+}
+
+/* A replica that lags lacks the last writes. One that has most of those, but lacks older ones, will not get
+ * them by waiting. */
+static bool has_gap(const struct history *history, int64_t load_ended_ns, int64_t read_ns, int32_t node) {
+  const struct extent old = count_part(history, load_ended_ns - LAST_WRITES_NS, read_ns, node);
+  if (old.lost == 0)
+    return false;
+  const struct extent all = count_part(history, read_ns, read_ns, node);
+  return 2 * (all.lost - old.lost) < all.acknowledged - old.acknowledged;
+}
+
+void losses_note_gap(json_t *losses, const struct history *history, const struct timeline *timeline) {
+  const int64_t read_ns = timeline->final_read.began_ns;
+  const size_t load = COUNT_WHILE(i, history->count, history->operations[i].invoke_time_ns < read_ns);
+  if (document_integer(losses, "lost_at_some_nodes", 0) == 0 || load == 0)
+    return;
+  for (int32_t node = 1; node <= (int32_t)timeline->node_count; node++)
+    if (has_gap(history, history->operations[load - 1].invoke_time_ns, read_ns, node)) {
+      json_object_set_new(losses, "gap_at", json_sprintf("n%d", (int)node));
+      return;
+    }
 }
 
 void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
@@ -48,9 +87,16 @@ void losses_note_delay(json_t *losses, const struct history *history, const stru
     json_object_set_new(losses, "reads_lagged", json_true());
 }
 
+bool losses_are_only_at_laggards(const json_t *losses) {
+  return document_integer(losses, "lost", 0) == document_integer(losses, "lost_at_some_nodes", 0) &&
+         !json_object_get(losses, "gap_at");
+}
+
 bool losses_are_certain(const json_t *losses) {
-  return document_integer(losses, "lost", 0) > document_integer(losses, "lost_at_some_nodes", 0) &&
-         !json_object_get(losses, "may_be_delayed") && !json_object_get(losses, "reads_lagged");
+  if (json_object_get(losses, "gap_at"))
+    return true;
+  return !losses_are_only_at_laggards(losses) && !json_object_get(losses, "may_be_delayed") &&
+         !json_object_get(losses, "reads_lagged");
 }
 
 const char *losses_title(const json_t *losses, bool has_two_writers) {
@@ -65,8 +111,24 @@ static void withdraw(enum guarantee *level, bool fails) {
   *level = fails || *level == GUARANTEE_FAILS ? GUARANTEE_FAILS : GUARANTEE_UNDECIDED;
 }
 
+/* A write that is missed and soon overwritten looks lost in the history, even if it was only late. The final
+ * read includes data that is never overwritten, so a complete one knows better. If the writes alone are not
+ * linearizable, a later one has built on the loss. */
+static void withdraw_loss(const json_t *losses, struct check_result *check) {
+  const bool is_all_back = document_integer(losses, "acknowledged", 0) > 0 &&
+                           document_integer(losses, "lost", 0) + document_integer(losses, "unread", 1) == 0;
+  const bool claims_loss = check->weaker.has_loss || anomaly_is_loss(check->anomaly);
+  if (!is_all_back || !claims_loss || check->weaker.writes != GUARANTEE_HOLDS)
+    return;
+  check->anomaly = anomaly_without_loss(check->anomaly);
+  check->weaker.has_loss = false;
+  check_result_set_findings(check,
+                            "Acknowledged data was missing for a while, but the final read lacks nothing.");
+}
+
 void losses_correct_levels(const json_t *losses, struct check_result *check) {
   struct weaker *weaker = &check->weaker;
+  withdraw_loss(losses, check);
   const bool fails = losses_are_certain(losses) || check->verdict == VERDICT_VALID;
   if (!losses_title(losses, false) || consistency_is_invariant(check->consistency))
     return;

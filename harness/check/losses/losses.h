@@ -33,6 +33,11 @@ int64_t losses_violations(const json_t *losses);
 void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
                        const struct check_result *check);
 
+/* Adds "gap_at" with a node that lacks items which others have, although it does not lag. */
+void losses_note_gap(json_t *losses, const struct history *history, const struct timeline *timeline);
+
+/* Returns true if some node has each lost item, and those that lack it may yet get it. */
+bool losses_are_only_at_laggards(const json_t *losses);
 /* Returns true if lagging reads cannot explain the lost items. Accepts NULL. */
 bool losses_are_certain(const json_t *losses);
 
@@ -42,7 +47,8 @@ bool losses_are_certain(const json_t *losses);
  * writing primaries lacks is not delayed. */
 const char *losses_title(const json_t *losses, bool has_two_writers);
 
-/* If there is a title, withdraws what the check says about other levels. */
+/* If there is a title, withdraws what the check says about other levels. If `losses` has the member "unread"
+ * and shows that all data is there, withdraws the check's claim of a loss. */
 void losses_correct_levels(const json_t *losses, struct check_result *check);
 
 /* Returns the name of the check's anomaly, or NULL if it would suggest that lost data is only late. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/process/panics.h"
 #include "harness/common/document.h"
 #include "harness/store/logs/message.h"
 #include "nemesis/schedule/fault.h"
@@ -12,6 +13,14 @@
 #define ABORT_MAX_NS (60 * NS_PER_S) /* How long a node may take for its backtrace and core dump */
 #define CRASHES_LISTED_MAX 100
 #define ANY_NODE (-1)
+
+struct crash {
+  const json_t *notice;
+  int32_t node;
+  int64_t time_ns;
+  const char *reason;
+  bool needs_failure; /* Only a fault that made calls fail or damaged files can be its cause. */
+};
 
 /* The last crash of a node. */
 struct last_crash {
@@ -42,16 +51,31 @@ static long signal_of(const char *reason) {
          (text_begins(text_of(reason), text_of("signal")) ? 0 : 128);
 }
 
-static bool is_fatal_signal(const char *reason) {
-  const long number = signal_of(reason);
-  return number == SIGABRT || number == SIGSEGV || number == SIGBUS || number == SIGILL || number == SIGFPE ||
-         number == SIGTRAP;
+bool reason_is_fatal_signal(const char *reason) {
+  return signal_is_fatal((int)signal_of(reason));
 }
 
-/* An action may shut a node down, but it is normal use, so it excuses no failure. */
-static bool can_explain(const struct timeline_fault *fault, const char *reason) {
-  return strcmp(fault->family, ACTION) != 0 || strcmp(reason, "exit status 0") == 0 ||
-         signal_of(reason) == SIGTERM || signal_of(reason) == SIGKILL;
+/* Returns true if the fault made system calls fail, to which many servers react with an abort. */
+static bool failed_calls(const struct timeline_fault *fault) {
+  const struct fault *known = catalogue_find(fault->name);
+  return known && (known->may_exit || known->kind == FAULT_DISK_FULL || known->kind == FAULT_DISK_QUOTA);
+}
+
+/* Returns true if a correct node may answer the fault with a panic. Damaged data can spread to other nodes,
+ * but a failed call cannot. */
+static bool excuses_panic(const struct timeline *timeline, const struct timeline_fault *fault, int32_t node) {
+  if (!failed_calls(fault))
+    return false;
+  return timeline_fault_hits(timeline, fault, node) || catalogue_find(fault->name)->kind == FAULT_DISK_ROT;
+}
+
+static bool can_explain(const struct timeline *timeline, const struct timeline_fault *fault,
+                        const struct crash *crash) {
+  if (crash->needs_failure)
+    return excuses_panic(timeline, fault, crash->node);
+  /* An action may shut a node down, but it is normal use, so it excuses no failure. */
+  return strcmp(fault->family, ACTION) != 0 || strcmp(crash->reason, "exit status 0") == 0 ||
+         signal_of(crash->reason) == SIGTERM || signal_of(crash->reason) == SIGKILL;
 }
 
 /* A fault is recorded only after it is installed, so a node that it stops may exit before the recorded time.
@@ -75,14 +99,16 @@ static const char *action_at(const struct timeline *timeline, int64_t time_ns) {
 /* Returns the name of the fault to which a crash is attributed, or NULL. The rules are in
  * docs/internals/judging.md. */
 static const char *cause_of(const struct settings *settings, const struct timeline *timeline,
-                            const struct history *history, int32_t node, int64_t time_ns, const char *reason,
+                            const struct history *history, const struct crash *crash,
                             const struct last_crash *previous) {
+  const int32_t node = crash->node;
+  const int64_t time_ns = crash->time_ns;
   const char *last = NULL;
   bool was_affected = node == 0; /* Faults do not record which workers they affect. */
   int64_t healed_ns = 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
-    if ((fault->skipped && fault->work_began_ns == 0) || !can_explain(fault, reason))
+    if ((fault->skipped && fault->work_began_ns == 0) || !can_explain(timeline, fault, crash))
       continue;
     const bool is_target = timeline_fault_hits(timeline, fault, node);
     if (timeline_fault_was_on(fault, time_ns, time_ns + install_ns_of(fault, is_target)))
@@ -114,26 +140,21 @@ static bool node_had_request(const struct history *history, int32_t node, int64_
   return false;
 }
 
-/* Returns true if the fault made system calls fail, to which many servers react with an abort. */
-static bool failed_calls(const struct timeline_fault *fault) {
-  const struct fault *known = catalogue_find(fault->name);
-  return known && (known->may_exit || known->kind == FAULT_DISK_FULL || known->kind == FAULT_DISK_QUOTA);
-}
-
 /* A backtrace and a core dump can outlast the fault that caused them. Returns the name of the fault during
- * which the node of the event `crash` evidently began to abort, or NULL. */
+ * which the node evidently began to abort, or NULL. */
 static const char *cause_of_slow_abort(const struct settings *settings, const struct timeline *timeline,
-                                       const struct history *history, int32_t node, const json_t *crash) {
+                                       const struct history *history, const struct crash *crash) {
   const struct system_description *system = settings->cluster.system;
-  const int64_t time_ns = document_integer(crash, "time_ns", 0);
-  const int64_t started_ns = document_integer(crash, "started_ns", time_ns);
-  const int64_t responded_ns = document_integer(crash, "responded_ns", 0);
+  const int32_t node = crash->node;
+  const int64_t time_ns = crash->time_ns;
+  const int64_t started_ns = document_integer(crash->notice, "started_ns", time_ns);
+  const int64_t responded_ns = document_integer(crash->notice, "responded_ns", 0);
   const int64_t grace_ns = system_scale_ns(system, CRASH_AFTER_HEAL_NS);
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const bool is_target = timeline_fault_hits(timeline, fault, node);
     const int64_t over_ns = fault->healed_ns + grace_ns;
-    if (!timeline_fault_counts(fault) || !can_explain(fault, document_string(crash, "reason", "")) ||
+    if (!timeline_fault_counts(fault) || !can_explain(timeline, fault, crash) ||
         started_ns > fault->installed_ns ||
         !timeline_fault_was_on(fault, time_ns - system_scale_ns(system, ABORT_MAX_NS), time_ns) ||
         !(is_target || json_object_get(fault->event, "links")) ||
@@ -149,17 +170,15 @@ static const char *cause_of_slow_abort(const struct settings *settings, const st
   return NULL;
 }
 
-/* Returns the name of the fault after which the crashed process started, if it panicked and no other fault
+/* Returns the name of the fault after which the process that panicked had started, if no other fault
  * can be the cause. One can if it made the node's calls fail, was just hitting the node, or came once the
  * process had recovered. */
 static const char *restart_before_panic(const struct settings *settings, const struct timeline *timeline,
-                                        const struct history *history, int32_t node, const json_t *crash) {
-  const int64_t time_ns = document_integer(crash, "time_ns", 0),
-                started_ns = document_integer(crash, "started_ns", 0),
+                                        const struct history *history, const struct crash *crash) {
+  const int32_t node = crash->node;
+  const int64_t time_ns = crash->time_ns, started_ns = document_integer(crash->notice, "started_ns", 0),
                 grace_ns = system_scale_ns(settings->cluster.system, CRASH_AFTER_HEAL_NS);
   const char *restart = NULL;
-  if (!document_boolean(crash, "panic", false) && !is_fatal_signal(document_string(crash, "reason", "")))
-    return NULL;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const bool is_target = timeline_fault_hits(timeline, fault, node);
@@ -181,43 +200,149 @@ static const char *restart_before_panic(const struct settings *settings, const s
   return restart;
 }
 
-json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
-                     const struct history *history) {
-  json_t *listed = json_array(), *reasons = json_object();
-  struct last_crash last_crashes[CLUSTER_NODES_MAX + 1] = {0};
-  json_int_t count = 0, without_fault = 0;
-  for (size_t i = 0; i < json_array_size(timeline->notices); i++) {
-    const json_t *notice = json_array_get(timeline->notices, i);
-    if (!document_boolean(notice, "crash", false))
-      continue;
-    const int64_t time_ns = document_integer(notice, "time_ns", 0);
-    const char *node = document_string(notice, "node", "?"), *reason = document_string(notice, "reason", "?");
-    const int32_t number = node_number_of(node);
-    struct last_crash *previous = &last_crashes[number > 0 && number <= CLUSTER_NODES_MAX ? number : 0];
-    const char *cause = cause_of(settings, timeline, history, number, time_ns, reason, previous);
-    if (!cause)
-      cause = cause_of_slow_abort(settings, timeline, history, number, notice);
-    *previous = (struct last_crash){cause, time_ns};
-    /* Many servers exit when they start before their peers, and rely on being restarted. */
-    const bool retried_start = (timeline->load_began_ns == 0 || time_ns < timeline->load_began_ns) &&
-                               strncmp(reason, "exit", 4) == 0;
-    const bool unprovoked = !cause && !retried_start;
-    count++;
-    without_fault += unprovoked;
-    const char *restart = cause ? restart_before_panic(settings, timeline, history, number, notice) : NULL,
-               *panic = document_boolean(notice, "panic", false) ? document_string(notice, "line", "") : "";
-    char kind[300];
-    snprintf(kind, sizeof kind, "%s %d %s", reason, restart != NULL, log_message_of(panic, 0).text);
-    if (count > CRASHES_LISTED_MAX && document_integer(reasons, as_utf8(kind), -1) >= unprovoked)
-      continue; /* A crash loop must not crowd out another class. */
-    document_set(reasons, as_utf8(kind), unprovoked || document_integer(reasons, as_utf8(kind), 0) > 0);
-    const int64_t at_ns = timeline->load_began_ns != 0 ? time_ns - timeline->load_began_ns : 0;
-    json_array_append_new(listed, json_pack("{s:s, s:I, s:s, s:s?, s:b, s:s*, s:s*}", "node", node, "at_ms",
-                                            (json_int_t)(at_ns / NS_PER_MS), "reason", reason, "fault",
-                                            restart ?: cause, "at_start", retried_start, "panic",
-                                            restart ? panic : NULL, "action",
-                                            cause ? NULL : action_at(timeline, time_ns)));
+/* ---- The list ---- */
+
+struct listing {
+  const struct settings *settings;
+  const struct timeline *timeline;
+  const struct history *history;
+  json_t *listed;
+  json_t *kinds; /* For each kind of crash, whether one without a fault is listed */
+  json_int_t count, without_fault;
+  struct last_crash last[CLUSTER_NODES_MAX + 1][2]; /* By node, and by `needs_failure` */
+};
+
+static const char *find_cause(struct listing *listing, const struct crash *crash) {
+  const int32_t index = crash->node > 0 && crash->node <= CLUSTER_NODES_MAX ? crash->node : 0;
+  struct last_crash *previous = &listing->last[index][crash->needs_failure];
+  const char *cause = cause_of(listing->settings, listing->timeline, listing->history, crash, previous);
+  if (!cause)
+    cause = cause_of_slow_abort(listing->settings, listing->timeline, listing->history, crash);
+  *previous = (struct last_crash){cause, crash->time_ns};
+  return cause;
+}
+
+/* Returns an element of "nodes" with the members that every crash has. */
+static json_t *row_of(const struct listing *listing, const struct crash *crash, const char *cause) {
+  const int64_t began_ns = listing->timeline->load_began_ns;
+  const int64_t at_ns = began_ns != 0 && crash->time_ns != 0 ? crash->time_ns - began_ns : 0;
+  /* Many servers exit when they start before their peers, and rely on being restarted. */
+  const bool is_retried_start =
+      (began_ns == 0 || crash->time_ns < began_ns) && text_begins(text_of(crash->reason), text_of("exit"));
+  return json_pack("{s:s, s:I, s:s, s:s?, s:b, s:s*}", "node", document_string(crash->notice, "node", "?"),
+                   "at_ms", (json_int_t)(at_ns / NS_PER_MS), "reason", crash->reason, "fault", cause,
+                   "at_start", is_retried_start, "action",
+                   cause ? NULL : action_at(listing->timeline, crash->time_ns));
+}
+
+/* Takes ownership of `row`. */
+static void add_row(struct listing *listing, json_t *row) {
+  const bool is_unprovoked =
+      !document_string(row, "fault", NULL) && !document_boolean(row, "at_start", false);
+  const char *panic = document_string(row, "panic", NULL);
+  char kind[300];
+  snprintf(kind, sizeof kind, "%s %d %s", document_string(row, "reason", ""),
+           document_boolean(row, "restarted", false), panic ? log_message_of(panic, 0).text : "-");
+  listing->count++;
+  listing->without_fault += is_unprovoked;
+  /* A crash loop must not crowd out another class. */
+  const int64_t listed_kind = document_integer(listing->kinds, as_utf8(kind), -1);
+  if (listing->count <= CRASHES_LISTED_MAX || listed_kind < is_unprovoked) {
+    document_set(listing->kinds, as_utf8(kind), is_unprovoked || listed_kind > 0);
+    json_array_append(listing->listed, row);
   }
-  json_decref(reasons);
-  return json_pack("{s:I, s:I, s:o}", "count", count, "without_fault", without_fault, "nodes", listed);
+  json_decref(row);
+}
+
+static bool exit_is_panic(const json_t *notice) {
+  return document_boolean(notice, "panic", false) ||
+         reason_is_fatal_signal(document_string(notice, "reason", ""));
+}
+
+static void add_exit(struct listing *listing, const json_t *notice) {
+  struct crash crash = {notice, node_number_of(document_string(notice, "node", "?")),
+                        document_integer(notice, "time_ns", 0), document_string(notice, "reason", "?")};
+  const char *cause = find_cause(listing, &crash), *restart = NULL;
+  if (cause && exit_is_panic(notice))
+    restart = restart_before_panic(listing->settings, listing->timeline, listing->history, &crash);
+  crash.needs_failure = true;
+  const bool is_excused = find_cause(listing, &crash) && !restart;
+  const bool is_defect = exit_is_panic(notice) && !is_excused;
+  /* A node that has to exit, as after its removal, must still do so without a panic. */
+  if (document_boolean(notice, "forced", false) && !is_defect)
+    return;
+  json_t *row = row_of(listing, &crash, restart ?: cause);
+  const bool has_line = document_boolean(notice, "panic", false);
+  if (is_defect)
+    json_object_set_new(row, "panic", json_string(has_line ? document_string(notice, "line", "") : ""));
+  if (restart)
+    json_object_set_new(row, "restarted", json_true());
+  add_row(listing, row);
+}
+
+/* Returns true if the panic is in the output of a process whose exit already counts as one. A run that did
+ * not record that part of the log gets the benefit of the doubt. */
+static bool belongs_to_exit(const struct timeline *timeline, const json_t *logged) {
+  const int64_t offset = document_integer(logged, "offset", 0);
+  const json_t *notice;
+  size_t i;
+  json_array_foreach(timeline->notices, i, notice) {
+    if (document_boolean(notice, "crash", false) && exit_is_panic(notice) &&
+        document_is(notice, "node", document_string(logged, "node", "")) &&
+        offset >= document_integer(notice, "log_from", 0) &&
+        offset < document_integer(notice, "log_to", INT64_MAX))
+      return true;
+  }
+  return false;
+}
+
+/* A line may reach the log well after the call that failed, and on other hosts its time is unknown. */
+static bool is_logged_panic_excused(const struct listing *listing, const struct crash *crash) {
+  const struct timeline *timeline = listing->timeline;
+  const int64_t from_ns = crash->time_ns != 0 ? crash->time_ns - listing->settings->live_within_ns : 0;
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    const int64_t to_ns = crash->time_ns != 0 ? crash->time_ns + install_ns_of(fault, true) : INT64_MAX;
+    if (excuses_panic(timeline, fault, crash->node) && timeline_fault_was_on(fault, from_ns, to_ns))
+      return true;
+  }
+  return false;
+}
+
+static void add_logged_panic(struct listing *listing, const json_t *logged) {
+  char reason[64] = "a panic";
+  const int number = (int)document_integer(logged, "signal", 0);
+  if (number != 0) /* The same words as for an exit, so that a supervisor does not change the class */
+    snprintf(reason, sizeof reason, "signal %d (%s)", number, strsignal(number));
+  const struct crash crash = {logged, node_number_of(document_string(logged, "node", "?")),
+                              document_integer(logged, "time_ns", 0), reason};
+  if (belongs_to_exit(listing->timeline, logged) || is_logged_panic_excused(listing, &crash))
+    return;
+  const char *cause =
+      cause_of(listing->settings, listing->timeline, listing->history, &crash, &(struct last_crash){0});
+  json_t *row = row_of(listing, &crash, cause);
+  json_object_update_new(
+      row, json_pack("{s:s, s:b}", "panic", document_string(logged, "line", ""), "logged", true));
+  add_row(listing, row);
+}
+
+json_t *crashes_find(const struct settings *settings, const struct timeline *timeline,
+                     const struct history *history, const json_t *logged) {
+  struct listing listing = {settings, timeline, history, json_array(), json_object()};
+  const json_t *one;
+  const char *erased = NULL;
+  size_t i;
+  json_array_foreach(timeline->notices, i, one) {
+    if (document_boolean(one, "crash", false))
+      add_exit(&listing, one);
+  }
+  json_array_foreach(logged, i, one) {
+    if (json_object_get(one, "erased"))
+      erased = document_string(one, "node", "?");
+    else
+      add_logged_panic(&listing, one);
+  }
+  json_decref(listing.kinds);
+  return json_pack("{s:I, s:I, s:o, s:s*}", "count", listing.count, "without_fault", listing.without_fault,
+                   "nodes", listing.listed, "erased_log", erased);
 }

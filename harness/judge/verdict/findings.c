@@ -82,6 +82,9 @@ static struct last_exit last_exit_of(const struct run_evidence *evidence, const 
 }
 
 static bool fail_alike(const struct run_evidence *evidence, const json_t *one, const json_t *other) {
+  if (json_object_get(one, "function"))
+    return document_is(other, "function", document_string(one, "function", "")) &&
+           document_is(other, "error", document_string(one, "error", ""));
   if (!document_is(one, "state", "crashing") || !document_is(other, "state", "crashing"))
     return one == other;
   const struct last_exit first = last_exit_of(evidence, document_string(one, "node", "?")),
@@ -103,6 +106,9 @@ static void append_state(const struct run_evidence *evidence, const json_t *miss
     log = log_ending_of(evidence->run, node, 0, INT64_MAX);
   } else if (strcmp(state, "not responding") == 0) {
     entry_append(entry, " no longer responds (last error: %s", error[0] ? error : "none");
+  } else if (json_object_get(missing, "function")) {
+    entry_append(entry, " stopped serving %s (last error: %s", document_string(missing, "function", "?"),
+                 error);
   } else {
     entry_append(entry, " served no request (last error: %s", error[0] ? error : "none");
   }

@@ -36,10 +36,17 @@ extern const char *const status_names[STATUSES], *const check_names[CHECKS];
 /* The class of a check's violations, unless the check names a more exact one. */
 extern const char *const usual_classes[CHECKS];
 #define CLASS_LOST "lost data"
+#define CLASS_STALE "stale read"
 #define CLASS_UNEXPECTED "unexpected data"
 #define CLASS_RESTART "failed restart"
 #define CLASS_PANIC "panic after restart"
+#define CLASS_OTHER_PANIC "panic"
+#define CLASS_ERASED_LOG "erased log"
+#define CLASS_CLIENT_EXIT "client exit"
 #define CLASS_LOG "log error: " /* The message follows. */
+
+/* The member of a result that says whether other runs may have slowed a system that did not recover. */
+#define RECOVERY_CROWDED "recovery_crowded"
 
 struct class_name {
   char text[300];

@@ -1,8 +1,10 @@
 /* members.c: the checks whose evidence is in the members of result.json. */
+#include "base/process/panics.h"
 #include "harness/check/explanation.h"
 #include "harness/check/losses/losses.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/situations/situations.h"
+#include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/internal.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
@@ -26,16 +28,49 @@ static bool has_class(const struct judgement *judgement, const char *class) {
 
 /* ---- Data ---- */
 
-static bool shows_loss(const json_t *result) {
+/* Returns LOST_DATA, LOST_OR_DELAYED_DATA or NULL. */
+static const char *title_of_final_read(const json_t *result) {
   return losses_title(json_object_get(result, "final_read"),
-                      explanation_has_two_writers(json_object_get(result, "story"))) != NULL;
+                      explanation_has_two_writers(json_object_get(result, "story")));
+}
+
+/* Items that a lagging node lacks are not lost. Those that no node has returned may be. */
+static bool final_read_shows_loss(const json_t *result) {
+  const char *title = title_of_final_read(result);
+  return title && (strcmp(title, LOST_DATA) == 0 ||
+                   !losses_are_only_at_laggards(json_object_get(result, "final_read")));
+}
+
+static bool writes_alone_fail(const json_t *result) {
+  return json_is_false(json_object_get(json_object_get(result, "weaker"), "writes"));
+}
+
+static bool shows_loss(const json_t *result) {
+  if (final_read_shows_loss(result))
+    return true;
+  /* The history of one node cannot know that another has the write. */
+  const bool is_elsewhere = title_of_final_read(result) && !writes_alone_fail(result);
+  return anomaly_is_loss(document_string(result, "anomaly", NULL)) && !is_elsewhere;
+}
+
+/* A known stale read must not hide writes that contradict each other, or an anomaly of transactions. */
+static bool shows_only_staleness(const json_t *result) {
+  const char *anomaly = document_string(result, "anomaly", NULL);
+  if (writes_alone_fail(result) || document_string(result, "phenomenon", NULL))
+    return false;
+  if (anomaly_is_staleness(anomaly) || anomaly_is_loss(anomaly))
+    return true;
+  const bool has_bound = json_is_true(json_object_get(json_object_get(result, "weaker"), "stale"));
+  return !anomaly && (has_bound || title_of_final_read(result));
 }
 
 struct class_name class_of_history(const json_t *result) {
-  const char *anomaly = document_string(result, "anomaly", NULL);
-  if (anomaly_is_loss(anomaly) || shows_loss(result))
+  if (shows_loss(result))
     return class_with(CLASS_LOST, "");
-  return class_with(anomaly_is_unwritten(anomaly) ? CLASS_UNEXPECTED : usual_classes[CHECK_HISTORY],
+  if (shows_only_staleness(result))
+    return class_with(CLASS_STALE, "");
+  const bool is_unwritten = anomaly_is_unwritten(document_string(result, "anomaly", NULL));
+  return class_with(is_unwritten ? CLASS_UNEXPECTED : usual_classes[CHECK_HISTORY],
                     document_string(result, "phenomenon", ""));
 }
 
@@ -46,9 +81,10 @@ bool judge_final_read(const struct run_evidence *evidence, struct judgement *jud
                 committed = document_integer(read, "lost_unacknowledged", 0),
                 missing = document_integer(read, "missing", 0);
   const char *start = judgement_lead(judgement) ? "The" : "Lost or unexpected data: the";
-  if (shows_loss(evidence->result)) {
+  if (title_of_final_read(evidence->result)) {
+    const char *class = final_read_shows_loss(evidence->result) ? CLASS_LOST : CLASS_STALE;
     struct entry *entry =
-        add_violation(judgement, CLASS_LOST, "%s final read lacks %s of %s acknowledged items.", start,
+        add_violation(judgement, class, "%s final read lacks %s of %s acknowledged items.", start,
                       COUNT_TEXT(lost), COUNT_TEXT(document_integer(read, "acknowledged", 0)));
     if (committed > 0)
       entry_say(entry,
@@ -112,53 +148,95 @@ const char *class_of_recovery(const json_t *result) {
   return cannot_restart(result, NULL) ? CLASS_RESTART : usual_classes[CHECK_LIVENESS];
 }
 
-/* The message is part of the class, so that a known panic does not hide another. */
-static void add_panic(const json_t *crash, enum crash_policy policy, struct judgement *judgement) {
+/* The message of a panic is part of the class, so that a known one does not hide another. */
+static struct class_name class_of_crash(const json_t *crash, bool is_tolerated) {
   const char *line = document_string(crash, "panic", ""), *reason = document_string(crash, "reason", "?");
   const struct log_message message = log_message_of(line, 0);
-  const struct class_name class = class_with(CLASS_PANIC, *line ? message.text : reason);
-  if (has_class(judgement, class.text))
-    return;
-  struct entry *entry =
-      judgement_add(judgement, policy == CRASHES_PANIC ? IS_VIOLATED : IS_CAVEAT, class.text);
-  entry_append(entry, "Panic after a restart: %s started after %s and crashed (%s) at %.3f s",
-               document_string(crash, "node", "?"), document_string(crash, "fault", "?"), reason,
-               (double)document_integer(crash, "at_ms", 0) / 1e3);
-  entry_append(entry, *line ? ", with \"%s\"." : ".", shown(line));
-  if (policy != CRASHES_PANIC)
-    entry_say(entry, "The fault does not explain that; a search or --crashes panic makes it a violation.");
+  if (document_boolean(crash, "restarted", false))
+    return class_with(CLASS_PANIC, *line ? message.text : reason);
+  if (is_tolerated)
+    return class_with("tolerated crash", reason);
+  /* A shell's words for a signal must not change the class of that signal. */
+  if (*line && !(reason_is_fatal_signal(reason) && panic_names_only_signal(line)))
+    return class_with(CLASS_OTHER_PANIC, message.text);
+  return class_with(usual_classes[CHECK_CRASH], reason);
 }
 
-/* If a fault keeps a node from restarting, its crashes belong to that violation. */
+static void describe_panic_after_restart(const json_t *crash, struct entry *entry) {
+  const char *line = document_string(crash, "panic", "");
+  entry_append(entry, "Panic after a restart: %s started after %s and crashed (%s) at %.3f s",
+               document_string(crash, "node", "?"), document_string(crash, "fault", "?"),
+               document_string(crash, "reason", "?"), (double)document_integer(crash, "at_ms", 0) / 1e3);
+  entry_append(entry, *line ? ", with \"%s\"." : ".", shown(line));
+}
+
+static void describe_crash(const json_t *result, const json_t *crash, struct entry *entry) {
+  const char *node = document_string(crash, "node", "?"), *reason = document_string(crash, "reason", "?"),
+             *line = document_string(crash, "panic", ""),
+             *fault = document_string(crash, "fault", document_string(crash, "action", NULL));
+  const double at = (double)document_integer(crash, "at_ms", 0) / 1e3;
+  const bool is_logged = document_boolean(crash, "logged", false);
+  if (entry->status == IS_VIOLATED)
+    entry_append(entry, "Crash: ");
+  if (!is_logged)
+    entry_append(entry, "%s exited (%s)", node, reason);
+  else if (*line)
+    entry_append(entry, "%s logged a panic", node);
+  else
+    entry_append(entry, "a process of %s was terminated by %s", node, reason);
+  /* The logs of other hosts have no times. */
+  if (!is_logged || at != 0) {
+    entry_append(entry, at > 0 ? " at %.3f s" : " before the load began", at);
+    entry_append(entry, ", %s%s", fault ? "during or after " : "while no fault was active", fault ?: "");
+  }
+  if (*line)
+    entry_append(entry, ", with \"%s\"", shown(line));
+  entry_append(entry, entry->status == IS_VIOLATED ? "." : "; use --crashes fail to forbid that.");
+  entry_say(entry, "See %s/nodes/%s/log.", document_string(result, "run", "."), node);
+}
+
+static bool is_crash_explained(const json_t *crash) {
+  return document_string(crash, "fault", NULL) || document_boolean(crash, "at_start", false);
+}
+
+static bool is_crash_tolerated(const json_t *crash, enum crash_policy policy) {
+  switch (policy) {
+  case CRASHES_PANIC:
+    return is_crash_explained(crash) && !json_object_get(crash, "panic");
+  case CRASHES_WITHOUT_FAULT:
+    return is_crash_explained(crash);
+  case CRASHES_FAIL:
+    return false;
+  case CRASHES_IGNORE:
+    break;
+  }
+  return true;
+}
+
 bool judge_crashes(const struct run_evidence *evidence, struct judgement *judgement) {
-  const enum crash_policy policy = evidence->settings->crashes;
   const json_t *crashes = json_object_get(evidence->result, "crashes"), *crash;
+  const char *erased = document_string(crashes, "erased_log", NULL);
   size_t i;
   json_array_foreach(json_object_get(crashes, "nodes"), i, crash) {
-    const char *node = document_string(crash, "node", "?"), *fault = document_string(crash, "fault", NULL),
-               *reason = document_string(crash, "reason", "?");
-    const double at = (double)document_integer(crash, "at_ms", 0) / 1e3;
-    const bool is_explained = fault || document_boolean(crash, "at_start", false),
-               is_tolerated = policy == CRASHES_IGNORE || (policy != CRASHES_FAIL && is_explained);
-    const struct class_name class =
-        class_with(is_tolerated ? "tolerated crash" : usual_classes[CHECK_CRASH], reason);
-    if (is_explained && cannot_restart(evidence->result, node))
+    /* If a fault keeps a node from restarting, its crashes belong to that violation. */
+    if (is_crash_explained(crash) && cannot_restart(evidence->result, document_string(crash, "node", "?")))
       continue;
-    if (is_tolerated && json_object_get(crash, "panic")) {
-      add_panic(crash, policy, judgement);
-      continue;
-    }
+    const bool is_tolerated = is_crash_tolerated(crash, evidence->settings->crashes);
+    const struct class_name class = class_of_crash(crash, is_tolerated);
     if (has_class(judgement, class.text))
       continue;
     struct entry *entry = judgement_add(judgement, is_tolerated ? IS_CAVEAT : IS_VIOLATED, class.text);
-    entry_append(entry, "%s%s exited (%s) ", is_tolerated ? "" : "Crash: ", node, reason);
-    entry_append(entry, at > 0 ? "at %.3f s" : "before the load began", at);
-    fault = fault ?: document_string(crash, "action", NULL);
-    entry_append(entry, ", %s%s", fault ? "during or after " : "while no fault was active", fault ?: "");
-    entry_append(entry, is_tolerated ? "; use --crashes fail to forbid that." : ".");
-    entry_say(entry, "See %s/nodes/%s/log.", document_string(evidence->result, "run", "."), node);
+    if (document_boolean(crash, "restarted", false))
+      describe_panic_after_restart(crash, entry);
+    else
+      describe_crash(evidence->result, crash, entry);
   }
-  return evidence->timeline && evidence->timeline->load_began_ns != 0 &&
+  if (erased)
+    add_doubt(
+        judgement, CLASS_ERASED_LOG,
+        "Unknown: %s has erased a part of its output, which is the file `log` in its directory; give its own file another name.",
+        erased);
+  return evidence->timeline && evidence->timeline->load_began_ns != 0 && !erased &&
          !evidence->settings->cluster.system->external && document_integer(crashes, "count", 1) == 0;
 }
 

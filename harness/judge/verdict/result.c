@@ -205,6 +205,8 @@ static void add_findings(json_t *result, const struct run_evidence *evidence) {
   }
   if (evidence->timeline->not_live)
     json_object_set(result, "not_recovered", json_object_get(evidence->timeline->not_live, "nodes"));
+  if (json_object_get(evidence->timeline->not_live, "crowded"))
+    json_object_set(result, RECOVERY_CROWDED, json_object_get(evidence->timeline->not_live, "crowded"));
   const struct timeline_data *data = &evidence->timeline->data;
   if (data->clients > 0)
     json_object_set_new(result, "data_files",

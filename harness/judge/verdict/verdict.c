@@ -188,6 +188,7 @@ static const struct row {
     {CHECK_FEATURE, judge_file_workload},
     {CHECK_SITUATIONS, judge_coverage, "Every situation was exercised.", judge_situations},
     {CHECK_SITUATIONS, judge_volumes},
+    {CHECK_SITUATIONS, judge_client_exits},
     {CHECK_SITUATIONS, judge_clients, NULL, judge_clients},
     {CHECK_HISTORY, judge_pass},
     {CHECK_HISTORY, judge_strictly},

@@ -7,6 +7,7 @@
 #include "harness/cluster/owner.h"
 #include "harness/common/commands.h"
 #include "harness/common/document.h"
+#include "harness/judge/verdict/crashes.h"
 #include "harness/run/runner/commands.h"
 #include "harness/run/runner/internal.h"
 #include "harness/settings/probe.h"
@@ -19,6 +20,7 @@
  * correctly. */
 #define START_CRASHES_MAX 3
 #define CRASHES_SHOWN_MAX 5
+#define LAST_WORDS_BYTES 4096
 
 void runner_send_clients(struct runner *runner, const char *line) {
   for (size_t i = 0; i < runner->client_count && runner->phase < DRAINING; i++)
@@ -51,6 +53,7 @@ static void handle_fault(struct runner *runner, const json_t *event) {
   if (strcmp(phase, "skipped") != 0) {
     runner->plan->outcome->had_space_fault |= may_deny_space(event);
     runner_send_clients(runner, "fault\n");
+    service_note_fault(&runner->service, time_monotonic_ns());
     listening_forget(&runner->listening);
   }
   runner_extend_heal(runner);
@@ -69,22 +72,64 @@ static void handle_fault(struct runner *runner, const json_t *event) {
     }
 }
 
+static const char *node_of(const json_t *event) {
+  return document_string(event, "node", document_string(event, "worker", "?"));
+}
+
+static struct log_ending ending_of(const struct runner *runner, const json_t *event) {
+  return log_ending_of(runner->plan->run, node_of(event), document_integer(event, "log_from", 0),
+                       document_integer(event, "log_to", INT64_MAX));
+}
+
+static bool is_panic(const json_t *event, const struct log_ending *ending) {
+  return ending->is_panic || reason_is_fatal_signal(document_string(event, "reason", ""));
+}
+
+/* Returns the notice of a node's exit, from which the verdict learns of it. */
+static json_t *notice_of_exit(struct runner *runner, const json_t *event, const struct log_ending *ending,
+                              const char *message) {
+  const int64_t time_ns = document_integer(event, "time_ns", 0);
+  json_t *notice = json_pack("{s:s, s:b, s:s, s:s, s:o, s:I}", "event", "notice", "crash", true, "node",
+                             node_of(event), "reason", document_string(event, "reason", "unknown cause"),
+                             "message", document_text(message), "time_ns", (json_int_t)time_ns);
+  document_set(notice, "started_ns", document_integer(event, "started_ns", time_ns));
+  document_set(notice, "responded_ns", recovery_last_response_ns(&runner->recovery, node_of(event)));
+  /* The logs of other hosts arrive late. */
+  const bool has_log = runner->plan->settings->cluster.provider != PROVIDER_SSH;
+  if (has_log) {
+    document_set(notice, "log_from", document_integer(event, "log_from", 0));
+    document_set(notice, "log_to", document_integer(event, "log_to", INT64_MAX));
+  }
+  if (has_log || ending->line[0] != '\0')
+    json_object_set_new(notice, "line", document_text(ending->line));
+  json_object_set_new(notice, "panic", json_boolean(ending->is_panic));
+  return notice;
+}
+
+/* Handles an exit that a fault or the end of the run has forced. It matters only if it is a panic. */
+static void handle_forced_exit(struct runner *runner, const json_t *event) {
+  const struct log_ending ending = ending_of(runner, event);
+  if (!is_panic(event, &ending))
+    return;
+  char message[100];
+  snprintf(message, sizeof message, "%s had to exit, and panicked", node_of(event));
+  json_t *notice = notice_of_exit(runner, event, &ending, message);
+  json_object_set_new(notice, "forced", json_true());
+  runner_note(runner, notice);
+}
+
 /* Handles the crash of a node. In a system that exits cleanly, one crash fails the start, or ends the load
  * unless --crashes is ignore. Other nodes are restarted, up to START_CRASHES_MAX times during the start. */
 static void handle_crash(struct runner *runner, const json_t *event, char *description) {
   const struct settings *settings = runner->plan->settings;
   const bool is_fatal = settings->cluster.system->traits.exits_cleanly;
-  const char *node = document_string(event, "node", document_string(event, "worker", "?"));
-  const int64_t time_ns = document_integer(event, "time_ns", 0);
   runner->crashes++;
   runner->plan->outcome->had_outage = true;
   if (runner->phase == STARTING && (is_fatal || runner->crashes >= START_CRASHES_MAX)) {
     runner_fail(runner, "%s", description);
     return;
   }
-  const struct log_ending ending =
-      log_ending_of(runner->plan->run, node, document_integer(event, "log_from", 0),
-                    document_integer(event, "log_to", INT64_MAX));
+  const struct log_ending ending = ending_of(runner, event);
   const struct log_message message = log_message_of(ending.line, 0);
   if (runner->crashes == 1 ||
       (runner->crashes <= CRASHES_SHOWN_MAX && strcmp(message.text, runner->last_crash.text) != 0))
@@ -94,16 +139,10 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
   runner->last_crash = message;
   if (description[strlen(description) - 1] == '\n')
     description[strlen(description) - 1] = '\0';
-  json_t *notice = json_pack("{s:s, s:b, s:s, s:s, s:o, s:I}", "event", "notice", "crash", true, "node", node,
-                             "reason", document_string(event, "reason", "unknown cause"), "message",
-                             document_text(description), "time_ns", (json_int_t)time_ns);
-  document_set(notice, "started_ns", document_integer(event, "started_ns", time_ns));
-  document_set(notice, "responded_ns", recovery_last_response_ns(&runner->recovery, node));
-  if (ending.line[0] != '\0' || settings->cluster.provider != PROVIDER_SSH) /* Its logs arrive late. */
-    json_object_set_new(notice, "line", document_text(ending.line));
-  json_object_set_new(notice, "panic", json_boolean(ending.is_panic));
-  runner_note(runner, notice);
-  recovery_note_crash(&runner->recovery, node, time_ns);
+  runner_note(runner, notice_of_exit(runner, event, &ending, description));
+  recovery_note_crash(&runner->recovery, node_of(event), document_integer(event, "time_ns", 0));
+  if (is_panic(event, &ending))
+    runner->panic_ns = document_integer(event, "time_ns", 0);
   if (is_fatal && settings->crashes != CRASHES_IGNORE && runner->phase < DRAINING)
     runner_enter(runner, DRAINING);
 }
@@ -116,6 +155,8 @@ static void handle_node(struct runner *runner, const json_t *event) {
     runner_fail(runner, "%s", description);
   else if (description && (runner->phase < ENDING || system->traits.exits_cleanly))
     handle_crash(runner, event, description);
+  else if (description || document_is(event, "state", "ended"))
+    handle_forced_exit(runner, event);
   runner_check_space(runner);
   free(description);
 }
@@ -279,6 +320,37 @@ static void handle_answers(struct runner *runner, const json_t *nodes) {
     recovery_end_round(&runner->recovery, time_monotonic_ns(), runner->fault_count > 0);
 }
 
+/* Feeds a client's results since its last report to the check of single functions. */
+static void handle_calls(struct runner_client *client, const json_t *calls, int64_t written_ns) {
+  struct runner *runner = client->runner;
+  const json_t *row;
+  size_t i;
+  if (runner->fault_count > 0)
+    service_note_fault(&runner->service, time_monotonic_ns());
+  json_array_foreach(calls, i, row) {
+    const struct service_report report = {.function = document_string(row, "function", "?"),
+                                          .error = document_string(row, "error", ""),
+                                          .node = (size_t)document_integer(row, "node", 1) - 1,
+                                          .from_ns = client->written_ns,
+                                          .to_ns = written_ns,
+                                          .ok = document_integer(row, "ok", 0),
+                                          .checked = document_integer(row, "checked", 0),
+                                          .failed = document_integer(row, "failed", 0),
+                                          .is_pending = document_boolean(row, "pending", false)};
+    service_note(&runner->service, &report);
+  }
+}
+
+/* Adds the last words of a client's program to the event of its exit. */
+static void handle_client_exit(const struct runner_client *client, json_t *event) {
+  char name[sizeof client->child.name + 16];
+  snprintf(name, sizeof name, "logs/%s.log", client->child.name);
+  const int64_t to = document_integer(event, "log_to", 0),
+                from = to > LAST_WORDS_BYTES ? to - LAST_WORDS_BYTES : 0;
+  const struct log_ending ending = log_ending_of_file(client->runner->plan->run, name, from, to);
+  json_object_set_new(event, "line", document_text(ending.line));
+}
+
 static void on_client_line(struct child *child, const char *text) {
   struct runner_client *client = CONTAINER_OF(child, struct runner_client, child);
   struct runner *runner = client->runner;
@@ -300,6 +372,7 @@ static void on_client_line(struct child *child, const char *text) {
     handle_answers(runner, json_object_get(event, "nodes"));
     send_operation_count(runner);
     const int64_t written_ns = document_integer(event, "written_ns", 0);
+    handle_calls(client, json_object_get(event, "calls"), written_ns);
     if (stats) /* "done" is not periodic: it comes after the client's programs have exited. */
       handle_written(client, written_ns);
     notify_follower(runner, client, written_ns);
@@ -310,6 +383,10 @@ static void on_client_line(struct child *child, const char *text) {
     client->is_idle = true;
   if (strcmp(kind, "final-read") == 0)
     client->has_read = true;
+  if (strcmp(kind, "final-read") == 0 && json_object_get(event, "node"))
+    recovery_note_unread(&runner->recovery, document_string(event, "node", "?"));
+  if (strcmp(kind, "client-exit") == 0)
+    handle_client_exit(client, event);
   if (strcmp(kind, "error") == 0)
     runner_fail(runner, "%s: %s", child->name, document_string(event, "message", text));
   if (!stats) {

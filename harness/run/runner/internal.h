@@ -8,6 +8,7 @@
 #include "harness/run/runner/listening.h"
 #include "harness/run/runner/recovery.h"
 #include "harness/run/runner/runner.h"
+#include "harness/run/runner/service.h"
 #include "harness/run/runner/watch.h"
 #include "harness/store/logs/message.h"
 #include "workloads/child.h"
@@ -37,6 +38,12 @@ struct runner_client {
   bool ready, has_read; /* has_read: the client has completed its final read */
   int64_t ok, fail, info, last_ok_ns, written_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
+};
+
+/* The other runs of the same command (harness/common/crowd.h). */
+struct runner_crowd {
+  int64_t running_ns, present_ns; /* when one was last seen running, and running or waiting; 0 if never */
+  bool is_waiting;
 };
 
 struct runner {
@@ -69,7 +76,10 @@ struct runner {
   bool awaits_write; /* the load has begun, but its time counts only from the first successful write */
   size_t crashes;
   struct log_message last_crash;
+  int64_t panic_ns; /* the last crash that was a panic; 0 if there was none */
   struct recovery recovery;
+  struct service service;
+  struct runner_crowd crowd;
   struct error unrestored; /* Why the initial members are not back; its code is 0 if they are */
   struct listening listening;
   int64_t totals[RATE_WINDOW];
@@ -112,6 +122,18 @@ void runner_start_clients(struct runner *runner);
 /* marks.c: records what relates the run's clock to the nodes' logs. */
 void runner_note_wall_clock(struct runner *runner);
 void runner_note_log_sizes(struct runner *runner);
+
+/* crowded.c. Call the first several times a second. */
+void runner_note_crowd(struct runner *runner);
+/* After a missed deadline, call this until the system recovers or the wait is over. */
+enum crowd_verdict {
+  CROWD_IS_AWAITED,
+  CROWD_WAS_ABSENT,  /* No other run existed in the last period. */
+  CROWD_WAS_PRESENT, /* The others have missed their deadlines too, and one of them waits on. */
+};
+enum crowd_verdict runner_await_crowd(struct runner *runner, int64_t period_ns);
+/* Ends that wait, if there was one, because the system has recovered. */
+void runner_rejoin_crowd(struct runner *runner);
 
 /* probing.c: runs the system's probe, if it has one, and then starts the clients. */
 void runner_start_probe(struct runner *runner);

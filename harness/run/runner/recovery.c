@@ -7,8 +7,6 @@
 
 #define QUICK_ROUND_NS (600 * NS_PER_MS)
 #define QUICK_ROUNDS 3
-/* How long a deposed leader may go on serving after a heal. */
-#define STEP_DOWN_NS (5 * NS_PER_S)
 /* Time allowed for the restart of a crashed node. The supervisor tries once a second. */
 #define RESTART_NS (2 * NS_PER_S)
 /* A crash after a longer uptime than this is not treated as a failure to start. */
@@ -86,7 +84,7 @@ static void track_leader_only(struct recovery *recovery, int64_t oldest_ok_ns, i
   recovery->had_fault |= fault_active;
   if (fault_active || now_ns - oldest_ok_ns > scaled(recovery, QUICK_ROUND_NS))
     recovery->disturbed_ns = now_ns;
-  if (now_ns - recovery->disturbed_ns > scaled(recovery, STEP_DOWN_NS))
+  if (now_ns - recovery->disturbed_ns > scaled(recovery, RECOVERY_STEP_DOWN_NS))
     recovery->seems_leader_only = false;
 }
 
@@ -117,12 +115,18 @@ void recovery_end_round(struct recovery *recovery, int64_t now_ns, bool fault_ac
 void recovery_note_read(struct recovery *recovery, const char *name, int64_t answer_ns, int64_t response_ns) {
   struct recovery_node *node = find(recovery, name);
   node->probed |= node->refuses || answer_ns > recovery->healed_ns;
+  if (answer_ns > node->answer_ns)
+    node->answer_ns = answer_ns;
   if (response_ns > node->read_ns)
     node->read_ns = response_ns;
 }
 
 void recovery_note_final_read(struct recovery *recovery, int64_t now_ns) {
   recovery->read_ended_ns = now_ns;
+}
+
+void recovery_note_unread(struct recovery *recovery, const char *name) {
+  find(recovery, name)->left_unread = true;
 }
 
 void recovery_note_crash(struct recovery *recovery, const char *name, int64_t now_ns) {
@@ -155,6 +159,9 @@ static const char *state_of(const struct recovery *recovery, const struct recove
   if (node->crash_ns > node->ok_ns && now_ns < node->stable_ns)
     return "crashing";
   if (node->has_clients && requires_service(recovery) && node->ok_ns <= recovery->healed_ns)
+    return "not serving";
+  /* A node that lacks some keys still answers others, and only leaves the run vacuous. */
+  if (node->left_unread && node->answer_ns > recovery->healed_ns && node->answer_ns < recovery->read_ended_ns)
     return "not serving";
   const bool silent =
       node->response_ns <= recovery->healed_ns || (node->probed && node->read_ns < recovery->read_ended_ns);

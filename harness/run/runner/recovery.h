@@ -9,6 +9,9 @@
  *   - All nodes were seen to respond at the same time, with an ok or a prompt refusal, and this one has not
  *     responded since the heal. Where only the leader serves, a node that refuses every request is healthy.
  *   - Under the same condition, it responded to reads at the end of the load, but not after the final read.
+ *   - It answered reads after the heal, left items of the final read unread, and has answered none since.
+ *
+ * service.h decides the same for single functions.
  */
 #ifndef ASSAY_HARNESS_RUN_RUNNER_RECOVERY_H
 #define ASSAY_HARNESS_RUN_RUNNER_RECOVERY_H
@@ -18,6 +21,8 @@
 #include "base/base.h"
 
 #define RECOVERY_NODES_MAX 64
+/* How long a deposed leader may go on serving after a heal. */
+#define RECOVERY_STEP_DOWN_NS (5 * NS_PER_S)
 
 struct recovery_node {
   char name[24];
@@ -30,6 +35,8 @@ struct recovery_node {
   bool refuses;        /* it was seen to refuse a request while it listened on its port */
   bool probed;         /* it gets reads after the final read, and its responses can be recognized */
   int64_t read_ns;     /* time of its last response to a read, if it is probed */
+  int64_t answer_ns;   /* likewise, of its last answer */
+  bool left_unread;    /* in the final read */
 };
 
 /* Detects whether all nodes with clients are active at the same time, where active means serving in one
@@ -65,6 +72,7 @@ void recovery_end_round(struct recovery *recovery, int64_t now_ns, bool fault_ac
 
 /* Records the last answered read and the last response to a read at a node that the clients will probe. */
 void recovery_note_read(struct recovery *recovery, const char *node, int64_t answer_ns, int64_t response_ns);
+void recovery_note_unread(struct recovery *recovery, const char *node);
 void recovery_note_final_read(struct recovery *recovery, int64_t now_ns);
 
 void recovery_note_crash(struct recovery *recovery, const char *node, int64_t now_ns);

@@ -214,12 +214,38 @@ static int64_t recovery_time_ns(const struct runner *runner) {
          (settings->cluster.system->traits.has_linked_client ? 0 : client_start_ns);
 }
 
-static void give_up_recovery(struct runner *runner) {
+/* Without a client at each node, a function may merely have moved to another leader. */
+static enum service_state state_of_functions(const struct runner *runner, int64_t now_ns) {
+  return settings_covers_all_nodes(runner->plan->settings) ? service_state(&runner->service, now_ns)
+                                                           : SERVICE_WORKS;
+}
+
+static void write_stacks(struct runner *runner);
+
+/* Declares that the system is not live, unless other runs may have slowed it. */
+static void miss_recovery(struct runner *runner) {
+  const int64_t period_ns = recovery_time_ns(runner);
+  /* No overload excuses a node that keeps panicking. */
+  const bool has_panicked = runner->panic_ns > runner->healed_ns;
+  const enum crowd_verdict crowd = has_panicked ? CROWD_WAS_ABSENT : runner_await_crowd(runner, period_ns);
+  if (crowd == CROWD_IS_AWAITED) {
+    set_deadline(runner, TICK_MS * NS_PER_MS);
+    return;
+  }
+  if (runner->phase != FINAL)
+    write_stacks(runner);
+  const int64_t now_ns = time_monotonic_ns();
+  json_t *nodes = recovery_missing(&runner->recovery, now_ns);
+  /* A stopped function says more than the nodes that have served nothing, as healthy followers do. */
+  if (runner->phase == FINAL && recovery_is_complete(&runner->recovery, now_ns))
+    json_array_clear(nodes);
+  if (runner->phase == FINAL)
+    service_add_missing(&runner->service, now_ns, nodes);
   runner->not_live = runner->plan->outcome->had_outage = true;
-  runner_note(runner, json_pack("{s:s, s:b, s:b, s:b, s:b, s:o}", "event", "live", "live", false, "writes",
-                                !refuses_writes(runner), "settled", runner->settled, "leader",
-                                runner->primary[0] != '\0', "nodes",
-                                recovery_missing(&runner->recovery, time_monotonic_ns())));
+  runner_note(runner,
+              json_pack("{s:s, s:b, s:b, s:b, s:b, s:o, s:b}", "event", "live", "live", false, "writes",
+                        !refuses_writes(runner), "settled", runner->settled, "leader",
+                        runner->primary[0] != '\0', "nodes", nodes, "crowded", crowd == CROWD_WAS_PRESENT));
   runner_enter(runner, DRAINING);
 }
 
@@ -328,6 +354,8 @@ void runner_advance(struct runner *runner) {
 void runner_enter(struct runner *runner, enum run_phase phase) {
   assert(phase > runner->phase);
   runner->phase = phase;
+  if (!runner->not_live)
+    runner_rejoin_crowd(runner);
   const int64_t now_ns = time_monotonic_ns();
   runner_note(runner, json_pack("{s:s, s:s}", "event", "phase", "phase", phase_names[phase]));
   if (phase == RUNNING)
@@ -363,6 +391,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     runner_note(runner, json_pack("{s:s, s:b, s:b}", "event", "live", "live", true, "all_nodes_responded",
                                   recovery_requires_responses(&runner->recovery)));
     runner_send_clients(runner, "recovered\n");
+    service_begin_judging(&runner->service);
     set_deadline(runner, final_load_ns(runner, now_ns));
     break;
   case PAUSING:
@@ -472,17 +501,22 @@ static void fail_to_start(struct runner *runner) {
  * that looked successful. */
 static void end_final_load(struct runner *runner) {
   const int64_t now_ns = time_monotonic_ns();
-  if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner))
+  const bool has_time = now_ns < runner->recover_by_ns + runner->plan->settings->final_ns;
+  const enum service_state functions = state_of_functions(runner, now_ns);
+  const bool functions_work = functions == SERVICE_WORKS || (functions == SERVICE_DOUBTFUL && !has_time);
+  if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner) && functions_work)
     runner_enter(runner, settle_time_ns(runner) > 0 ? PAUSING : READING);
-  else if (now_ns < runner->recover_by_ns + runner->plan->settings->final_ns)
+  else if (has_time)
     set_deadline(runner, TICK_MS * NS_PER_MS);
   else
-    give_up_recovery(runner);
+    miss_recovery(runner);
 }
 
 static void on_deadline(uv_timer_t *timer) {
   struct runner *runner = timer->data;
-  if (runner->phase != RUNNING && runner->phase != FINAL && runner->phase != SETTLING && !runner->interrupted)
+  const bool is_planned = runner->phase == RUNNING || runner->phase == FINAL || runner->phase == SETTLING;
+  const bool may_get_time = runner->phase == RECOVERING || runner->phase == RECHECKING;
+  if (!is_planned && !may_get_time && !runner->interrupted)
     write_stacks(runner);
   switch (runner->phase) {
   case STARTING:
@@ -497,7 +531,7 @@ static void on_deadline(uv_timer_t *timer) {
     break;
   case RECOVERING:
   case RECHECKING:
-    give_up_recovery(runner);
+    miss_recovery(runner);
     break;
   case FINAL:
     end_final_load(runner);
@@ -578,6 +612,7 @@ static void on_tick(uv_timer_t *timer) {
     live_record(runner->progress, &status);
   runner_note_log_sizes(runner);
   runner_check_space(runner);
+  runner_note_crowd(runner);
 }
 
 static void on_signal(uv_signal_t *handle, int number) {
@@ -630,6 +665,7 @@ int runner_main(void *context) {
   if (open_events(&runner) != 0)
     return EXIT_HARNESS;
   recovery_init(&runner.recovery, runner.plan->settings->cluster.system->time_scale);
+  runner.service = (struct service){runner.recovery.time_scale, runner.plan->settings->live_within_ns};
   if (runner.plan->settings->cluster.system->has_mounts)
     recovery_require_all(&runner.recovery);
   live_open(&runner.live, runner.plan->settings->json ? stderr : stdout);
@@ -655,6 +691,7 @@ int runner_main(void *context) {
   live_record_end(runner.progress);
   json_decref(runner.addresses);
   json_decref(runner.probed);
+  service_free(&runner.service);
   if (was_a_child_killed(&runner))
     return SANDBOX_KILLED;
   return runner.failed ? EXIT_HARNESS : 0;

@@ -252,6 +252,12 @@ static void take_notice(struct timeline *timeline, json_t *event) {
   json_array_append(timeline->notices, event);
 }
 
+static void take_client_exit(struct timeline *timeline, json_t *event) {
+  if (!timeline->client_exits)
+    timeline->client_exits = json_array();
+  json_array_append(timeline->client_exits, event);
+}
+
 static void take(struct timeline *timeline, json_t *event) {
   const char *kind = document_string(event, "event", "");
   const int64_t time_ns = document_integer(event, "time_ns", 0);
@@ -298,6 +304,8 @@ static void take(struct timeline *timeline, json_t *event) {
     take_replicas(timeline, event);
   else if (strcmp(kind, "notice") == 0)
     take_notice(timeline, event);
+  else if (strcmp(kind, "client-exit") == 0)
+    take_client_exit(timeline, event);
   else if (strcmp(kind, "unavailable") == 0 && !timeline->unavailable)
     timeline->unavailable = json_incref(json_object_get(event, "faults"));
   else if (strcmp(kind, "unavailable") == 0)
@@ -501,6 +509,7 @@ void timeline_free(struct timeline *timeline) {
   json_decref(timeline->followed);
   json_decref(timeline->violation);
   json_decref(timeline->notices);
+  json_decref(timeline->client_exits);
   json_decref(timeline->not_live);
   json_decref(timeline->probe);
   json_decref(timeline->places);

@@ -139,10 +139,11 @@ struct timeline {
   enum replicas_verdict replicas;
   /* The "nodes" member of the last "replicas" event; NULL if the replicas were not compared */
   json_t *replica_nodes;
-  json_t *followed;    /* The final event of the online check; NULL if there was none or it was stopped */
-  json_t *violation;   /* The violation that the online check found, or NULL */
-  json_t *notices;     /* Array of the "notice" events; NULL if there are none */
-  json_t *unavailable; /* {FAULT: reason} for requested faults that cannot be injected; may be NULL */
+  json_t *followed;     /* The final event of the online check; NULL if there was none or it was stopped */
+  json_t *violation;    /* The violation that the online check found, or NULL */
+  json_t *notices;      /* Array of the "notice" events; NULL if there are none */
+  json_t *client_exits; /* The events of clients that died on a request, or NULL */
+  json_t *unavailable;  /* {FAULT: reason} for requested faults that cannot be injected; may be NULL */
   size_t event_count;
   size_t defect_line; /* The first malformed or unterminated line, from 1; 0 if there is none */
   /* The remaining fields are derived from the events. */

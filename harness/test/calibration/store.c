@@ -264,17 +264,18 @@ static void on_resume(int number) {
   resumed_ns = time_monotonic_ns();
 }
 
-/* ON_RESUME=abort: after a pause, the node serves for a moment and then begins an abort that takes ABORT_MS.
- */
-static void abort_if_resumed(void) {
+/* With ON_RESUME, the node serves for a moment after a pause, and then takes ABORT_MS to exit or abort. */
+static void end_if_resumed(void) {
   if (resumed_ns == 0 || time_monotonic_ns() - resumed_ns < 200 * NS_PER_MS)
     return;
   sleep_ms(ABORT_MS);
-  abort();
+  if (setting_is("ON_RESUME", "abort"))
+    abort();
+  _exit(1);
 }
 
 static enum status follow(const struct call *call, struct bytes *values) {
-  abort_if_resumed();
+  end_if_resumed();
   hang_if_restarted("follower-hangs");
   if (fails_on_old_key(call->key))
     return STATUS_REFUSED;
@@ -303,7 +304,7 @@ void store_main(void) {
   if (!setting_is("NAME", "n1")) {
     restarted = (has_bug("follower-hangs") || has_bug("follower-never-listens")) && storage_open(apply);
     hang_if_restarted("follower-never-listens");
-    if (setting_is("ON_RESUME", "abort"))
+    if (*setting("ON_RESUME", ""))
       signal(SIGCONT, on_resume);
     serve(follow, leave_leader);
   }

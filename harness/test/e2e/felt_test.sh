@@ -27,9 +27,9 @@ SHARDS=2 expect 2 'several nodes are primaries' under kill-primary '' --require 
 SHARDS=2 CLAIM='{"HOME": 1}' expect 2 'caused no failover' under kill-primary '' --require failover
 SHARDS=2 CLAIM='{"same": 1}' expect 1 'Two leaders in one term' run --nemesis none
 
-DIES='panic: bad index' expect 0 'Caveat: Panic after a restart' under kill "$first"
+DIES='panic: bad index' expect 1 'Panic after a restart' under kill "$first"
 DIES='panic: bad index' expect 1 'panic after restart' run --nemesis kill-all --for 1s
-DIES='no peer is up yet' expect 0 '' under kill "$first" --crashes panic
+DIES='no peer is up yet' expect 0 '' under kill "$first"
 
 READ_ONLY=60 expect 2 'wait for a successful write' run --nemesis kill-all --time 1s
 READ_ONLY=3 expect 0 '' run --nemesis kill-all --time 4s --fault-duration 200ms

@@ -56,11 +56,13 @@ overload() { # ARGUMENTS…
   given 'crowded:dead' 0 '^Caveat in .*repeated alone.*\[overload, weakens' "$@"
   given 'crowded:dead' 2 'strict' "$@" --strict --seeds 1..4
   given 'crowded:failed' 0 'passed alone; continuing with 2 runs' "$@" --strict
-  IDLE=90 given 'seed_2_.*crowded:dead' 2 'may be a rare hang' "$@"
+  given 'seed_2_.*crowded:dead seed_2_:waited' 1 'no recovery' "$@"
+  given 'seed_2_.*crowded:exit' 2 'did not recur alone' "$@"
+  given 'seed_2_.*crowded:abort' 1 'signal 6' "$@"
   given 'seed_2_.*crowded:failed seed_2_.*crowded:open' 2 'signal 6.* did not recur alone' "$@"
   given 'seed_2_:dead' 1 '^repeating seed 2.* alone' "$@"
   given 'seed_2_.*crowded:alarm' 2 'log error: ALARM.* did not recur alone' "$@"
-  given 'seed_2_.*crowded:late' 2 'did not recur alone' "$@"
+  given 'seed_2_.*crowded:late' 1 'deadline exceeded' "$@"
   given 'seed_2_.*crowded:lost .:weak' 2 'lost data.* did not recur alone' "$@"
   given 'seed_2_.*crowded:panic' 1 'bad index' "$@"
   given 'seed_2_.*crowded:lost seed_2_.*crowded:dead' 1 'lost data' "$@"

@@ -21,12 +21,12 @@ if "--schedule" in flags:
 run = os.path.abspath(f"{flags.get('--store', 'store')}/db/{os.getpid()}")
 held = {"check": "history", "status": "held", "text": "Fine."}
 result = {"verdict": "valid", "sentence": "Fine.", "ok": 9, "run": run, "seed": int(flags["--seed"]), "system": "db",
-          "idle_percent": int(os.environ.get("IDLE", "0")),
           "command": " ".join(words), "faults": {name: {"installed": 1} for name in faults}, "findings": [held],
           "situations": [{"name": "overlap", "reached": "pause-one" in faults}]}
 violations = {
     "lost": ("final-read", "lost data"), "dead": ("liveness", "no recovery"), "alarm": ("log", "log error: ALARM"),
-    "panic": ("crash", "panic after restart: bad index"), "late": ("crash", "panic after restart: deadline exceeded")}
+    "panic": ("crash", "panic after restart: bad index"), "late": ("crash", "panic after restart: deadline exceeded"),
+    "exit": ("crash", "crash: exit status 1"), "abort": ("crash", "crash: signal 6 (Aborted)")}
 
 
 def log(event):
@@ -83,6 +83,8 @@ for name in [name for pattern, name in bugs if re.search(pattern, text)]:
         result |= {"verdict": None, "ok": 0, "findings": [{"check": "harness", "status": "undecided"}]}
     elif name == "open":
         result["findings"].append({"check": "crash", "status": "undecided", "class": "crash: signal 6"})
+    elif name == "waited":
+        result["recovery_crowded"] = False
     elif name == "weak":
         result["consistency"] = "eventual"
 if any(name.startswith("crash-point") for name in faults):

@@ -115,7 +115,7 @@ Test(class, the_worst_violation_hides_no_other) {
                "log error: ERROR no peer a;log error: ERROR no peer b;log error: PANIC;");
   expect_split(NOT_LIVE("crashing") CRASH("exit status 1", "'kill-one'"), 0, "failed restart;");
   expect_split(NOT_LIVE("crashing") CRASH("SIGSEGV", "null"), 0, "failed restart;crash: SIGSEGV;");
-  expect_split(HISTORY("stale read") READ("'unexpected': 1"), 0, "inconsistent responses;unexpected data;");
+  expect_split(HISTORY("stale read") READ("'unexpected': 1"), 0, "stale read;unexpected data;");
   expect_split(
       HISTORY("lost write") ", 'workload': 'append', 'features': [{'name': 'appends', 'result': 'violated'}]",
       0, "lost data: appends;");
@@ -124,6 +124,17 @@ Test(class, the_worst_violation_hides_no_other) {
   expect_split("'violation': 'probe', 'features': [{'name': 'list', 'result': 'violated'},"
                "{'name': 'put', 'result': 'holds'}, {'name': 'If-Match', 'result': 'ignored'}]",
                0, "broken feature: list;broken feature: If-Match;");
+}
+
+Test(class, only_data_that_did_not_come_back_is_lost) {
+  const char *stale = "stale read;", *lost = "lost data;";
+  expect_split(HISTORY("stale read") READ("'lost': 3, 'lost_at_some_nodes': 3"), 0, stale);
+  expect_split(HISTORY("lost write") READ("'lost': 3, 'lost_at_some_nodes': 3"), 0, stale);
+  expect_split(HISTORY("stale read") READ("'lost': 3, 'may_be_delayed': true"), 0, stale);
+  expect_split(HISTORY("stale read") READ("'lost': 4, 'lost_at_some_nodes': 3"), 0, lost);
+  expect_split(HISTORY("stale read") READ("'lost': 3, 'lost_at_some_nodes': 3, 'gap_at': 'n1'"), 0, lost);
+  expect_split(HISTORY("stale read") READ("'lost': 3, 'reads_lagged': true"), 0, lost);
+  expect_split(HISTORY("stale read") ", 'weaker': {'writes': false}", 0, "inconsistent responses;");
 }
 
 #define SUSPECT(class, call, guessed)                                                                        \

@@ -30,6 +30,25 @@ static void check_groups(const struct findings *findings) {
   }
 }
 
+static bool known_covers(const char *known, const char *class) {
+  struct findings findings = {0};
+  struct finding entry = {.known = xstrdup("file")};
+  struct finding_key key = {0};
+  snprintf(entry.key.class.text, sizeof entry.key.class.text, "%s", known);
+  snprintf(key.class.text, sizeof key.class.text, "%s", class);
+  findings_add(&findings, entry);
+  const bool is_covered = findings_cover(&findings, &key) != NULL;
+  findings_free(&findings);
+  return is_covered;
+}
+
+Test(findings, a_known_stale_read_hides_nothing_worse) {
+  cr_expect(known_covers("stale read", "stale read"));
+  cr_expect(known_covers("inconsistent responses", "stale read"));
+  cr_expect_not(known_covers("stale read", "inconsistent responses"));
+  cr_expect_not(known_covers("stale read", "lost data"));
+}
+
 Test(findings, groups_follow_their_definition) {
   struct random random;
   random_seed(&random, 1);

@@ -55,7 +55,7 @@ Test(crashes, a_crash_loop_hides_no_later_class) {
     json_array_append_new(timeline.notices,
                           json_pack("{s:b, s:s, s:s, s:i}", "crash", true, "node", "n1", "reason",
                                     i == 250 ? "signal 11" : "exit 1", "time_ns", 2 + i));
-  json_t *crashes = crashes_find(&settings, &timeline, NULL);
+  json_t *crashes = crashes_find(&settings, &timeline, NULL, NULL);
   cr_expect_eq(json_array_size(json_object_get(crashes, "nodes")), 101);
   cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), 2);
   json_decref(crashes);
@@ -86,7 +86,7 @@ Test(crashes, an_action_explains_only_a_shutdown) {
                                       .notices = json_pack("[{s:b, s:s, s:s, s:I}]", "crash", true, "node",
                                                            "n2", "reason", cases[i].reason, "time_ns",
                                                            (json_int_t)MS(4100))};
-    json_t *crashes = crashes_find(&settings, &timeline, NULL);
+    json_t *crashes = crashes_find(&settings, &timeline, NULL, NULL);
     cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), cases[i].violations, "%s",
                  cases[i].reason);
     json_decref(crashes);
@@ -94,34 +94,65 @@ Test(crashes, an_action_explains_only_a_shutdown) {
   }
 }
 
-Test(crashes, a_fault_explains_nothing_before_its_installation_began) {
-  static const struct {
-    int first_kill_ms, crash_ms, violations;
-  } cases[] = {{0, 4900, 1}, {0, 4995, 0}, {3000, 4900, 1}, {3000, 4995, 0}};
+/* Returns the number of violations for an exit of n2, whose process has run since the start. */
+static int count_for_exit(struct timeline timeline, const char *reason, int at_ms, json_t *more) {
   const struct settings settings = {.live_within_ns = MS(5000), .cluster.system = system_own()};
-  struct history *history = history_new();
-  add(history, 5, 4950, 2, "write", OUTCOME_OK, NULL);
-  struct timeline_fault kills[] = {*one_kill().faults, *one_kill().faults};
-  kills[1].event = json_pack("{s:I}", "install_began_ns", (json_int_t)MS(4990));
-  kills[0].healed_ns = MS(4800);
+  timeline.notices = json_pack("[{s:b, s:s, s:s, s:i, s:I}]", "crash", true, "node", "n2", "reason", reason,
+                               "started_ns", 1, "time_ns", (json_int_t)MS(at_ms));
+  json_object_update_new(json_array_get(timeline.notices, 0), more);
+  json_t *crashes = crashes_find(&settings, &timeline, NULL, NULL);
+  const int count = count_violations(crashes, CRASHES_PANIC);
+  json_decref(crashes);
+  json_decref(timeline.notices);
+  return count;
+}
+
+Test(crashes, a_fault_explains_nothing_before_its_installation_began) {
+  struct timeline_fault kill = *one_kill().faults;
+  struct timeline timeline = one_kill();
+  kill.event = json_pack("{s:I}", "install_began_ns", (json_int_t)MS(4990));
+  timeline.faults = &kill;
+  cr_expect_eq(count_for_exit(timeline, "exit status 1", 4900, NULL), 1);
+  cr_expect_eq(count_for_exit(timeline, "exit status 1", 4995, NULL), 0);
+  json_decref(kill.event);
+}
+
+Test(crashes, only_failed_calls_and_damaged_files_excuse_a_panic) {
+  static const struct {
+    struct timeline_fault fault;
+    int violations;
+  } cases[] = {{{.name = "partition-one", .targets = "n2"}, 1}, {{.name = "pause-one", .targets = "n2"}, 1},
+               {{.name = "disk-slow-one", .targets = "n2"}, 1}, {{.name = "stop-one", .targets = "n2"}, 1},
+               {{.name = "disk-full-one", .targets = "n1"}, 1}, {{.name = "disk-full-one", .targets = "n2"}},
+               {{.name = "disk-error-write", .targets = "n2"}}, {{.name = "disk-rot-one", .targets = "n1"}}};
+  const struct settings settings = {.live_within_ns = MS(5000), .cluster.system = system_own()};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-    const bool has_restart = cases[i].first_kill_ms != 0;
-    kills[0].installed_ns = MS(cases[i].first_kill_ms);
-    const struct timeline timeline = {.faults = kills + !has_restart,
-                                      .fault_count = 1 + has_restart,
-                                      .node_count = 3,
-                                      .load_began_ns = MS(1000),
-                                      .notices = json_pack("[{s:b, s:s, s:s, s:I, s:I}]", "crash", true,
-                                                           "node", "n2", "reason", "signal 6", "started_ns",
-                                                           (json_int_t)MS(4800), "time_ns",
-                                                           (json_int_t)MS(cases[i].crash_ms))};
-    json_t *crashes = crashes_find(&settings, &timeline, history);
-    cr_expect_eq(count_violations(crashes, CRASHES_PANIC), cases[i].violations, "case %zu", i);
-    json_decref(crashes);
-    json_decref(timeline.notices);
+    struct timeline_fault fault = cases[i].fault;
+    struct timeline timeline = one_kill();
+    fault.installed_ns = MS(5000);
+    fault.healed_ns = MS(7000);
+    timeline.faults = &fault;
+    const int expected = cases[i].violations;
+    cr_expect_eq(count_for_exit(timeline, "exit status 1", 6000, NULL), 0, "case %zu", i);
+    cr_expect_eq(count_for_exit(timeline, "signal 11", 6000, NULL), expected, "case %zu", i);
+    cr_expect_eq(count_for_exit(timeline, "exit status 2", 6000, json_pack("{s:b}", "panic", true)),
+                 expected);
+    cr_expect_eq(count_for_exit(timeline, "signal 6", 6000, json_pack("{s:b}", "forced", true)), expected);
+    /* The second panic was logged long after the fault. */
+    for (int at_ms = 6000; at_ms <= 16000; at_ms += 10000) {
+      json_t *logged = json_pack("[{s:s, s:s, s:I}]", "node", "n2", "line", "panic: gap", "time_ns",
+                                 (json_int_t)MS(at_ms));
+      json_t *crashes = crashes_find(&settings, &timeline, NULL, logged);
+      cr_expect_eq(count_violations(crashes, CRASHES_PANIC), at_ms == 6000 ? expected : 1, "case %zu", i);
+      json_decref(crashes);
+      json_decref(logged);
+    }
   }
-  json_decref(kills[1].event);
-  history_free(history);
+}
+
+Test(crashes, a_start_may_be_retried_but_not_after_a_panic) {
+  cr_expect_eq(count_for_exit(one_kill(), "exit status 2", 500, NULL), 0);
+  cr_expect_eq(count_for_exit(one_kill(), "exit status 2", 500, json_pack("{s:b}", "panic", true)), 1);
 }
 
 Test(evidence, a_fault_explains_a_crash_loop_until_recovery_is_confirmed) {
@@ -133,7 +164,7 @@ Test(evidence, a_fault_explains_a_crash_loop_until_recovery_is_confirmed) {
                                                       "time_ns", (json_int_t)MS(at_ms)));
   for (int confirmed = 0; confirmed < 2; confirmed++) {
     timeline.recovered_ns = confirmed ? MS(9500) : 0;
-    json_t *crashes = crashes_find(&settings, &timeline, NULL);
+    json_t *crashes = crashes_find(&settings, &timeline, NULL, NULL);
     cr_expect_eq(document_integer(crashes, "without_fault", -1), confirmed ? 21 : 0);
     json_decref(crashes);
   }
@@ -161,7 +192,7 @@ Test(evidence, a_crash_fails_the_run_unless_a_fault_explains_it) {
     timeline.notices =
         json_pack("[{s:s}, {s:b, s:s, s:s, s:I}]", "message", "other", "crash", true, "node", cases[i].node,
                   "reason", cases[i].reason, "time_ns", (json_int_t)MS(cases[i].at_ms));
-    json_t *crashes = crashes_find(&settings, &timeline, history);
+    json_t *crashes = crashes_find(&settings, &timeline, history, NULL);
     cr_expect_eq(document_integer(crashes, "count", 0), 1);
     cr_expect_eq(document_integer(crashes, "without_fault", -1), cases[i].fails, "case %zu", i);
     cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), cases[i].fails, "case %zu", i);
@@ -209,7 +240,7 @@ Test(evidence, a_fault_explains_an_abort_that_began_during_it) {
         json_pack("[{s:b, s:s, s:I, s:I, s:I}]", "crash", true, "node", "n2", "time_ns",
                   (json_int_t)MS(cases[i].crash_ms), "started_ns", (json_int_t)MS(cases[i].started_ms),
                   "responded_ns", (json_int_t)MS(cases[i].responded_ms));
-    json_t *crashes = crashes_find(&settings, &timeline, history);
+    json_t *crashes = crashes_find(&settings, &timeline, history, NULL);
     cr_expect_eq(document_integer(crashes, "without_fault", -1), !cases[i].is_explained, "case %zu", i);
     json_decref(crashes);
     json_decref(timeline.notices);
@@ -331,14 +362,14 @@ Test(evidence, a_kill_explains_no_fatal_signal_of_the_next_process) {
                {"n2", "exit status 139", 6999, 1},
                {"n2", "exit status 6", 6999},
                {"n2", "signal 9", 6999},
-               {"n1", "signal 6", 1}};
+               {"n1", "signal 6", 1, 1}};
   const struct settings settings = {.cluster.system = system_own(), .live_within_ns = MS(30000)};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct timeline timeline = one_kill();
     timeline.notices = json_pack("[{s:b, s:s, s:s, s:I, s:I}]", "crash", true, "node", cases[i].node,
                                  "reason", cases[i].reason, "time_ns", (json_int_t)MS(7100), "started_ns",
                                  (json_int_t)MS(cases[i].started_ms));
-    json_t *crashes = crashes_find(&settings, &timeline, NULL);
+    json_t *crashes = crashes_find(&settings, &timeline, NULL, NULL);
     cr_expect_eq(count_violations(crashes, CRASHES_PANIC), cases[i].violations, "case %zu", i);
     cr_expect_eq(count_violations(crashes, CRASHES_WITHOUT_FAULT), 0);
     json_decref(crashes);
@@ -382,6 +413,7 @@ Test(evidence, the_quoted_line_is_that_of_the_start_that_failed) {
       {"LOG: it was terminated by signal 6: Aborted\nLOG: down\n",
        "LOG: it was terminated by signal 6: Aborted", true},
       {"LOG: it was terminated by signal 9: Killed\nLOG: down\n", "LOG: down"},
+      {"fatal error: no quorum\n", "fatal error: no quorum"},
       {"recovered from panic: x\nno peers\n", "no peers"},
       {"java.io.EOFException\n\tat a.b\nERROR Exiting JVM with code 1\n", "java.io.EOFException"},
       {"IOException: empty\nINFO Stopping\nERROR exception while stopping\nIllegalState: not running\n",

@@ -1,0 +1,41 @@
+/* crowded.c: gives a cluster that misses its deadline beside other runs more time. A repeat in a new cluster
+ * could not tell a rare hang from overload. */
+#include "harness/common/crowd.h"
+#include "harness/run/runner/internal.h"
+
+void runner_note_crowd(struct runner *runner) {
+  const int64_t now_ns = time_monotonic_ns();
+  if (crowd_has(crowd_member(), CROWD_RUNNING))
+    runner->crowd.running_ns = runner->crowd.present_ns = now_ns;
+  else if (crowd_has(crowd_member(), CROWD_WAITING))
+    runner->crowd.present_ns = now_ns;
+}
+
+static bool was_within(int64_t time_ns, int64_t period_ns) {
+  return time_ns != 0 && time_monotonic_ns() - time_ns < period_ns;
+}
+
+enum crowd_verdict runner_await_crowd(struct runner *runner, int64_t period_ns) {
+  struct runner_crowd *crowd = &runner->crowd;
+  runner_note_crowd(runner);
+  if (!was_within(crowd->present_ns, period_ns))
+    return CROWD_WAS_ABSENT;
+  if (!crowd->is_waiting) {
+    live_print(&runner->live, "the system has not recovered yet; it gets more time, without the other runs");
+    crowd_enter(crowd_member(), CROWD_WAITING);
+    /* It gets a whole period, even if all other runs are already waiting. */
+    crowd->running_ns = time_monotonic_ns();
+    crowd->is_waiting = true;
+  }
+  /* Runs that all wait may be overloading each other. One stays, and so decides between overload and a hang.
+   */
+  if (crowd_enter(crowd_member(), CROWD_STAYING) || was_within(crowd->running_ns, period_ns))
+    return CROWD_IS_AWAITED;
+  return CROWD_WAS_PRESENT;
+}
+
+void runner_rejoin_crowd(struct runner *runner) {
+  if (runner->crowd.is_waiting)
+    crowd_enter(crowd_member(), CROWD_RUNNING);
+  runner->crowd.is_waiting = false;
+}

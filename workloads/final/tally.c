@@ -1,0 +1,77 @@
+#include "workloads/final/tally.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "histories/transaction.h"
+#include "workloads/availability.h"
+#include "workloads/workloads.h"
+
+struct call_counts {
+  char function[32];
+  size_t node;
+  int ok, checked, failed;
+  bool is_pending;
+  char error[200]; /* Of the last failure */
+};
+
+static struct text function_of(const struct arguments *args) {
+  if (args->kind != OPERATION_CALL)
+    return text_of(operation_name(args->kind));
+  /* A store that has become read-only still serves the other transactions. */
+  if (text_equal(args->function, text_of(TRANSACTION_FUNCTION)))
+    return text_of(workload_is_write(args) ? "transactions with writes" : "read-only transactions");
+  return args->function;
+}
+
+static struct call_counts *counts_of(struct tally *tally, const struct arguments *args, size_t node) {
+  const struct text function = function_of(args);
+  for (struct call_counts *at = tally->items; at && at < tally->items + tally->count; at++)
+    if (at->node == node && text_equal(function, text_of(at->function)))
+      return at;
+  ARRAY_MAKE_ROOM(tally->items, tally->count, tally->capacity);
+  struct call_counts *counts = &tally->items[tally->count++];
+  *counts = (struct call_counts){.node = node};
+  assert(function.size < sizeof counts->function);
+  memcpy(counts->function, function.data, function.size);
+  return counts;
+}
+
+void tally_count(struct tally *tally, const struct arguments *args, const struct reply *reply) {
+  if (reply->answer.code == ANSWER_UNSUPPORTED)
+    return;
+  struct call_counts *counts = counts_of(tally, args, reply->node);
+  const struct operation call = {.arguments = args, .outcome = reply->outcome, .answer = &reply->answer};
+  if (reply->outcome == OUTCOME_OK) {
+    counts->ok++;
+  } else if (reply->outcome == OUTCOME_FAIL && !availability_is_refusal(&call)) {
+    counts->checked++;
+  } else {
+    const struct text error =
+        reply->answer.value.data ? reply->answer.value : text_of(answer_name(reply->answer.code));
+    counts->failed++;
+    snprintf(counts->error, sizeof counts->error, "%.*s", (int)error.size, error.data);
+  }
+}
+
+void tally_note_pending(struct tally *tally, const struct arguments *args, size_t node) {
+  counts_of(tally, args, node)->is_pending = true;
+}
+
+json_t *tally_take(struct tally *tally) {
+  json_t *rows = json_array();
+  for (size_t i = 0; i < tally->count; i++) {
+    const struct call_counts *counts = &tally->items[i];
+    json_array_append_new(rows, json_pack("{s:s, s:i, s:i, s:i, s:i, s:b, s:s}", "function", counts->function,
+                                          "node", (int)counts->node, "ok", counts->ok, "checked",
+                                          counts->checked, "failed", counts->failed, "pending",
+                                          counts->is_pending, "error", as_utf8(counts->error)));
+  }
+  tally->count = 0;
+  return rows;
+}
+
+void tally_free(struct tally *tally) {
+  free(tally->items);
+  *tally = (struct tally){0};
+}
