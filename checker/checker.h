@@ -192,9 +192,9 @@ struct anomaly_title anomaly_title(const char *anomaly, const char *phenomenon);
 /* Return true if the name, which may be NULL, says that acknowledged data is gone, or only that a read missed
  * it. */
 bool anomaly_is_loss(const char *anomaly);
+bool anomaly_is_staleness(const char *anomaly);
 /* Returns the name that an anomaly has if the data is known to have come back. */
 const char *anomaly_without_loss(const char *anomaly);
-bool anomaly_is_staleness(const char *anomaly);
 /* Returns true if it says that a result has data which was never written. */
 bool anomaly_is_unwritten(const char *anomaly);
 
