@@ -43,7 +43,7 @@ crashes() {
 }
 
 recovery() {
-  local restart=(under kill-all 1500 100 --live-within 2s --final 500ms)
+  local restart=(under kill-all 2500 100 --time 3s --live-within 3s --final 500ms)
   describe 'nodes 1' "start exec $toy serve"
   BUG=no-cas expect 1 'stopped serving cas' "${restart[@]}"
   BUG=few-writes expect 1 'stopped serving write' "${restart[@]}"
@@ -55,11 +55,11 @@ recovery() {
 
   # One of two runs hangs at its restart, either for good or for longer than --live-within.
   HANG=600 ONCE=$scratch/toy/forever expect 1 '' "${restart[@]}" --seeds 1..2 --jobs 2
-  HANG=4 ONCE=$scratch/toy/slow expect 0 '' "${restart[@]}" --seeds 1..2 --jobs 2 --final 5s
+  HANG=5 ONCE=$scratch/toy/slow expect 0 '' "${restart[@]}" --seeds 1..2 --jobs 2 --final 8s
 
   describe 'nodes 2' 'peer $HOST:$PORT' "start exec $toy serve"
   BUG=n2-no-reads expect 1 'n2 stopped serving read' "${restart[@]}"
-  BUG=n2-stops-in-final-read expect 1 'Not live.* n2 ' run --nemesis none --time 1s --final 200ms --live-within 2s \
+  BUG=n2-stops-in-final-read expect 1 'Not live.* n2 ' run --nemesis none --final 200ms --live-within 3s \
     --consistency stale:3s
   REFUSE=1 expect 0 '' "${restart[@]}" --live-within 30s
 }

@@ -54,7 +54,7 @@ if have namespaces; then
   run 1 'Not linearizable' locks --time 10s --nemesis partition --stop-at-first
 fi
 sed -i 's/^for text in sys.stdin:/import random\n\n&\n    if random.random() < 0.02:\n        sys.exit("enough")/' locks/client.py
-run 0 "acquire" locks --nodes 1 --time 4s --nemesis none --name ending --verbose
+run 0 "acquire" locks --nodes 1 --time 4s --nemesis none --name ending --verbose --allow client-exits
 expect 0 'using the model lock' "$ASSAY_BIN/assay-verify" "$store/latest/history.jsonl" "$store/latest/certificate"
 history_of "$store"/ending/2* | grep -v '"lapse"' >unlapsed.jsonl
 expect 1 'had held the lock since|was refused' "$assay" check unlapsed.jsonl

@@ -233,10 +233,10 @@ class Runs(Fixture):
                                  DEFECT=defect, DEFECT_WHILE=str(self.here / "on"))
             self.assertRegex(output, r"\nre(place|name) +\d[\d ]*?  +\d[\d ]*?  +[1-9]\d*  ")
 
-    def test_a_function_that_stops_working_gets_a_warning(self):
-        output = self.expect(0, *TWICE, *FAULTS, "--time=3s", "--floor=10", "--inject=sleep 0.5; touch on", "--heal=true",
-                             DEFECT="unknown-outcome", DEFECT_WHILE=str(self.here / "on"))
-        self.assertIn("replace stopped working", output)
+    def test_a_function_that_stops_working_is_not_live(self):
+        output = self.expect(1, *TWICE, *FAULTS, "--time=3s", "--floor=10", "--inject=sleep 0.5; touch on", "--heal=true",
+                             "--live-within=5s", DEFECT="unknown-outcome", DEFECT_WHILE=str(self.here / "on"))
+        self.assertRegex(output, "Not live.*stopped serving (rename|replace)")
 
     def test_every_mount_must_come_back(self):
         self.expect(0, *TWICE, *TWICE, *SHORT)

@@ -18,7 +18,7 @@ UNAVAILABLE = {"type": "fail", "error": "unavailable"}
 def ask(address, request):
     outcome = "fail"
     try:
-        with socket.create_connection(address, 0.3) as peer:
+        with socket.create_connection(address) as peer:
             outcome = "info"
             peer.sendall(json.dumps(request).encode())
             return json.loads(peer.recv(4096))
@@ -46,7 +46,8 @@ class Server:
     def __init__(self):
         self.is_restarted = not is_first_time("started")
         self.calls = 0
-        self.began = time.monotonic()
+        self.began = self.called = time.monotonic()
+        self.has_idled = False
         self.journal = open(f"{os.environ['DATA']}/registers", "a+b", buffering=0)
         self.journal.seek(0)
         self.data = dict(json.loads(line) for line in self.journal.read().splitlines())
@@ -54,7 +55,7 @@ class Server:
 
     def refuses(self, request):
         if BUG == "n2-stops-in-final-read":
-            return os.environ["NAME"] == "n2" and time.monotonic() - self.began > 2.8
+            return os.environ["NAME"] == "n2" and self.has_idled
         if not self.is_restarted:
             return False
         return {"no-cas": request["f"] == "cas" and self.data.get(request["key"]) == request["value"][0],
@@ -64,6 +65,8 @@ class Server:
 
     def answer(self, request):
         self.calls += 1
+        self.has_idled |= self.calls > 50 and time.monotonic() - self.called > 2.5
+        self.called = time.monotonic()
         if self.refuses(request):
             return UNAVAILABLE
         if self.leader != HOME:
