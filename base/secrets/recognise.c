@@ -263,7 +263,11 @@ static const char *take_labelled(const struct scan *scan, struct text word) {
     if (password.size > 0 && scan_offer(scan, password, SECRET_PASSWORD))
       return password.data + password.size;
   }
-  const enum secret_kind kind = text_equal(word, text_of("Basic")) ? SECRET_TOKEN : kind_of_label(word);
+  enum secret_kind kind = text_equal(word, text_of("Basic")) ? SECRET_TOKEN : kind_of_label(word);
+  /* REDISCLI_AUTH=V. As a label anywhere, "auth" would mask the names of methods. */
+  if (scan_byte(scan, end) == '=' && word.size > strlen("_AUTH") &&
+      memcmp(end - strlen("_AUTH"), "_AUTH", strlen("_AUTH")) == 0)
+    kind = secret_kind_of_variable(word);
   if (kind == SECRET_NONE || scan->source == IN_HISTORY)
     return end;
   struct text value = value_after(scan, word, kind);

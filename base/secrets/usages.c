@@ -60,10 +60,11 @@ static const struct usage usages[] = {
     {"openssl", "... -k V", ANY},
     {"addauth", "digest *:V", ANY},
     {"setuser", "... >V", NO_PROSE},
+    {"on", ">V", RANDOM}, /* The same rule after `user NAME`, in Redis's configuration */
     {"AUTH", "V", NO_PROSE},
     {"AUTH|AUTH2", "* V", NO_PROSE},
     {"auth", "V", RANDOM},
-    {"auth", "* V", RANDOM},
+    {"auth|auth2", "* V", RANDOM},
     {"identified", "by V", QUOTED},
     {"identified", "with|via * by|as|using V", QUOTED},
     {"SET", "password for ... V $", QUOTED},
