@@ -18,8 +18,8 @@
 static const struct {
   int number;
   const char *name, *description;
-} fatal_signals[] = {{SIGSEGV, "SIGSEGV", "Segmentation fault"},   {SIGBUS, "SIGBUS", "Bus error"},
-                     {SIGILL, "SIGILL", "Illegal instruction"},    {SIGFPE, "SIGFPE", "Floating point"},
+} fatal_signals[] = {{SIGSEGV, "SIGSEGV", "Segmentation fault"},    {SIGBUS, "SIGBUS", "Bus error"},
+                     {SIGILL, "SIGILL", "Illegal instruction"},     {SIGFPE, "SIGFPE", "Floating point"},
                      {SIGTRAP, "SIGTRAP", "Trace/breakpoint trap"}, {SIGABRT, "SIGABRT", "Aborted"}};
 
 bool signal_is_fatal(int number) {
@@ -57,20 +57,28 @@ static const struct rule {
     {"assay: ", LOGGED_PANIC},
     {"assay: ", LOGGED_SIGNAL "signal " FATAL_NUMBER, PANIC_SIGNAL},
     {"assay: ", LOGGED_ERASURE, PANIC_ERASURE},
-    /* Go. A supervisor may put a name or a time before each line. */
+    /* Go. A supervisor may put a name or a time before each line, or wrap it in JSON. */
     {"panic: ", "^panic: "},
     {"panic: ", "panic: runtime error", .may_be_reported = true},
-    {"panic: ", "[] |]panic: ", .needs_trace = true, .may_be_reported = true},
+    {"panic: ", "[] |\"]panic: ", .needs_trace = true, .may_be_reported = true},
     /* Other servers also write "fatal error: ", when they exit on purpose. */
-    {"fatal error: ", "(^|[] |])fatal error: ", .needs_trace = true},
-    {"fatal error: ", "^fatal error: (concurrent map|all goroutines|unexpected signal|sync: |stack overflow)"},
+    {"fatal error: ", "(^|[] |\"])fatal error: ", .needs_trace = true},
+    {"fatal error: ",
+     "^fatal error: (concurrent map|all goroutines|unexpected signal|sync: |stack overflow)"},
     /* Rust, glibc, musl, Python, Java, glog and the sanitizers */
     {"panicked at ", "thread '.*'.* panicked at "},
     {"Assertion", ": Assertion [`'].*' failed"},
     {"Assertion", "^Assertion failed: "},
     {"Assertion", "^AssertionError|^Exception in thread .*AssertionError"},
     {"Check failed: ", "^F[0-9]{4}.*Check failed: "},
-    {"Sanitizer", "ERROR: (Address|Memory|Thread|UndefinedBehavior)Sanitizer"},
+    {"Sanitizer", "ERROR: (Address|Memory|Thread|UndefinedBehavior)Sanitizer: "},
+    /* Redis, PostgreSQL, MongoDB and the JVM abort after these, but a kill may come during their report. */
+    {"ASSERTION FAILED", "=== ASSERTION FAILED ===$"},
+    {"Guru Meditation", " # Guru Meditation: "},
+    {"PANIC:  ", "[] ]PANIC:  [a-z]"},
+    {"Invariant failure", "\"s\":\"F\".*\"Invariant failure"},
+    {"Fatal assertion", "\"s\":\"F\".*\"Fatal assertion"},
+    {"fatal error has", "^# A fatal error has been detected by the Java"},
     /* Shells */
     {"Segmentation fault", OF_SHELL("Segmentation fault"), PANIC_SIGNAL},
     {"Bus error", OF_SHELL("Bus error"), PANIC_SIGNAL},
@@ -87,7 +95,8 @@ static const struct rule {
 enum word_list { ENDING_PANIC, ROUTINE, SETTING, FAREWELL, AFTERMATH, WORD_LISTS };
 
 static const char *const word_patterns[WORD_LISTS] = {
-    /* Panics that need an exit as further evidence: Go, Rust, C, Java, glog, PostgreSQL, MongoDB and shells */
+    /* Panics that need an exit as further evidence: Go, Rust, C, Java, glog, PostgreSQL, MongoDB and shells
+     */
     [ENDING_PANIC] =
         "(^|[] \t])panic: |panicked at |PANIC:|AssertionError|[Aa]ssert(ion)? .*fail(ed|ure)|ASSERTION FAILED|"
         "Check failed: |Fatal assertion|Invariant failure|Segmentation fault|\\(core dumped\\)",
@@ -131,10 +140,10 @@ static const struct rule *rule_of(const char *line, const char *rest, regmatch_t
   return NULL;
 }
 
-/* Rust has the message in the next line. */
+/* Rust and Redis have the message in the next line. */
 static void copy_with_sequel(const char *line, const char *rest, char out[PANIC_LINE_SIZE]) {
   rest += strspn(rest, "\n");
-  if (*line && line[strlen(line) - 1] == ':' && *rest)
+  if (*line && strchr(":=", line[strlen(line) - 1]) && *rest)
     snprintf(out, PANIC_LINE_SIZE, "%s %.*s", line, (int)strcspn(rest, "\n"), rest);
   else
     snprintf(out, PANIC_LINE_SIZE, "%s", line);

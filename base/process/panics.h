@@ -10,7 +10,8 @@
 #define LOGGED_ERASURE "assay: this node has erased a part of this log"
 
 #define PANIC_LINE_SIZE 300
-/* The end of a log that is searched for the cause of an exit. The stacks of all threads may follow a panic. */
+/* The end of a log that is searched for the cause of an exit. The stacks of all threads may follow a panic.
+ */
 #define ENDING_BYTES (256 << 10)
 
 /* Returns true for a signal that a defect raises, such as SIGSEGV. */

@@ -420,8 +420,8 @@ Test(losses, sequential_orders_writes_only_within_a_process) {
 /* ---- Loss or lag ---- */
 
 /* Returns the final read of a set that n1 and n2 got 40 elements for, in 4 s. n2 lacks those from `first` to
- * `last`. */
-static json_t *read_with_missing(int first, int last) {
+ * `last`. It may have returned the fifth earlier. */
+static json_t *read_with_missing(int first, int last, bool has_read_before) {
   struct bytes lines = {0}, all = {0}, some = {0};
   const char *format =
       "{\"process\":0,\"time\":%lld,\"type\":\"%s\",\"f\":\"%s\",\"key\":\"k\",\"value\":%s%s}\n";
@@ -432,6 +432,10 @@ static json_t *read_with_missing(int first, int last) {
     snprintf(value, sizeof value, "%d", element);
     bytes_append_format(&lines, format, time_ns, "invoke", "add", value, "");
     bytes_append_format(&lines, format, time_ns + 1, "ok", "add", value, ",\"node\":1");
+    if (element == 5 && has_read_before) {
+      bytes_append_format(&lines, format, time_ns + 2, "invoke", "contains", "5", "");
+      bytes_append_format(&lines, format, time_ns + 3, "ok", "contains", "true", ",\"node\":2");
+    }
     bytes_append_format(&all, "%c%d", all.size > 0 ? ',' : '[', element);
     if (element < first || element > last)
       bytes_append_format(&some, "%c%d", some.size > 0 ? ',' : '[', element);
@@ -440,7 +444,8 @@ static json_t *read_with_missing(int first, int last) {
   bytes_append_format(&lines, format, time_ns, "invoke", "read", "null", "");
   bytes_append_format(&lines, format, time_ns + 1, "ok", "read", (const char *)all.data, "],\"node\":1");
   bytes_append_format(&lines, format, time_ns + 2, "invoke", "read", "null", "");
-  bytes_append_format(&lines, format, time_ns + 3, "ok", "read", (const char *)some.data, "],\"node\":2");
+  bytes_append_format(&lines, format, time_ns + 3, "ok", "read", (const char *)some.data ?: "[",
+                      "],\"node\":2");
   struct history *history;
   struct error error;
   cr_assert_eq(history_parse("example", (const char *)lines.data, lines.size, &history, NULL, &error), 0,
@@ -454,13 +459,14 @@ static json_t *read_with_missing(int first, int last) {
   return losses;
 }
 
-Test(losses, a_node_that_lacks_only_older_items_does_not_lag) {
+Test(losses, lag_explains_no_gap_and_nothing_forgotten) {
   static const struct {
     int first, last;
-    bool is_lost;
-  } cases[] = {{38, 40}, {25, 40}, {2, 40}, {10, 12, true}, {1, 31, true}};
+    bool is_lost, has_read_before;
+  } cases[] = {{38, 40},       {25, 40},     {6, 40, false, true}, {1, 40}, {1, 40, true, true},
+               {10, 12, true}, {1, 31, true}};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-    json_t *losses = read_with_missing(cases[i].first, cases[i].last);
+    json_t *losses = read_with_missing(cases[i].first, cases[i].last, cases[i].has_read_before);
     cr_expect_eq(number_of(losses, "lost_at_some_nodes"), cases[i].last - cases[i].first + 1);
     cr_expect_eq(losses_are_certain(losses), cases[i].is_lost, "case %zu", i);
     json_decref(losses);
@@ -471,14 +477,17 @@ Test(losses, a_write_is_not_lost_if_a_complete_final_read_lacks_nothing) {
   static const struct {
     int unread;
     enum guarantee writes;
-    const char *anomaly;
-  } cases[] = {{0, GUARANTEE_HOLDS, "stale read"},
+    const char *anomaly, *missed;
+  } cases[] = {{0, GUARANTEE_HOLDS, "lost write", "delete null ok null\n"},
+               {0, GUARANTEE_HOLDS, "stale read"},
                {1, GUARANTEE_HOLDS, "lost write"},
                {0, GUARANTEE_FAILS, "lost write"}};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     json_t *losses = json_pack("{s:i, s:i, s:i}", "acknowledged", 9, "lost", 0, "unread", cases[i].unread);
     struct check_result check = {.verdict = VERDICT_INVALID,
                                  .anomaly = "lost write",
+                                 .counterexample =
+                                     history_of("key-value", cases[i].missed ?: "put 1 ok null\n"),
                                  .weaker = {.writes = cases[i].writes, .has_loss = true}};
     losses_correct_levels(losses, &check);
     cr_expect_str_eq(check.anomaly, cases[i].anomaly);

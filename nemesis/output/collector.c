@@ -8,8 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "nemesis/output/internal.h"
 #include "base/process/panics.h"
+#include "nemesis/output/internal.h"
 
 #define BUFFER_BYTES (256 << 10) /* At least the size of the pipe, so that one read empties it */
 #define FEW_BYTES (4 << 10)
@@ -39,8 +39,8 @@ static ssize_t copy_pending(struct collector *collector) {
  */
 static void report_erasure(const struct collector *collector) {
   struct stat own, named;
-  const bool is_named = fstat(collector->log, &own) == 0 && stat(collector->path, &named) == 0 &&
-                        own.st_ino == named.st_ino;
+  const bool is_named =
+      fstat(collector->log, &own) == 0 && stat(collector->path, &named) == 0 && own.st_ino == named.st_ino;
   if (is_named && !collector->was_erased && file_mark_holds(collector->end, collector->log))
     return;
   static const char line[] = "\n" LOGGED_ERASURE "\n";

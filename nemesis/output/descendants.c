@@ -9,9 +9,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process/panics.h"
 #include "base/process/status.h"
 #include "nemesis/output/internal.h"
-#include "base/process/panics.h"
 
 /* PIDFD_GET_INFO and PIDFD_INFO_EXIT of Linux 6.15, which older headers lack. */
 struct exit_query {

@@ -51,7 +51,7 @@ struct descendants {
   struct descendant {
     pid_t pid;
     int pidfd;
-  } *items;
+  } * items;
   size_t count, capacity;
 };
 

@@ -11,14 +11,17 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "nemesis/output/internal.h"
 #include "base/process/panics.h"
+#include "nemesis/output/internal.h"
 
-/* A node may have very many files, and may copy scripts that quote a panic. */
-#define LOG_PATHS "*@(log|err|out|trace|crash|panic|fatal|messages|.txt)*"
+/* A node may have very many files, and its data or scripts may quote a panic. The short words must stand
+ * alone, as they do not in "outbox". */
+#define LOG_PATHS                                                                                            \
+  "@(*@(log|error|stderr|stdout|output|trace|crash|panic|fatal|messages)*|*[./_-]@(err|out|txt)?([./_-]*))"
 #define PROGRAM_PATHS "*.@(py|rb|pl|js|sh|java|go|rs|c|cc|h|md|html)"
 #define DEPTH_MAX 8
-#define HEAD_BYTES 256
+#define HEAD_BYTES 8192 /* More than the zeros between a hole and the text */
+#define TEXT_BYTES 256
 #define PANICS_MAX 20 /* From one file in one search */
 
 struct log_file {
@@ -47,11 +50,16 @@ static void on_panic(void *context, const struct panic *panic) {
   copy_line(context, panic->line);
 }
 
-/* A write-ahead log often has such a name too, and is too large to search. */
+/* A write-ahead log often has such a name too, and is too large to search. A text file begins with a hole if
+ * it was truncated behind the back of its writer. */
 static bool is_binary(int fd) {
   char head[HEAD_BYTES];
-  const ssize_t got = pread(fd, head, sizeof head, 0);
-  return got < 0 || memchr(head, 0, (size_t)got);
+  const ssize_t got = pread(fd, head, sizeof head, lseek(fd, 0, SEEK_DATA));
+  ssize_t start = 0;
+  while (start < got && head[start] == '\0')
+    start++;
+  return start >= got ||
+         memchr(head + start, 0, (size_t)(got - start < TEXT_BYTES ? got - start : TEXT_BYTES));
 }
 
 static void search_ending(struct walk *walk, const struct log_file *file, int fd) {

@@ -126,7 +126,8 @@ static int start_witness(struct node_output *output, const char *directory, char
   return status;
 }
 
-int node_output_open(struct node_output *output, const char *directory, char *const *log_roots, struct error *error) {
+int node_output_open(struct node_output *output, const char *directory, char *const *log_roots,
+                     struct error *error) {
   int ends[2];
   *output = (struct node_output){0};
   if (pipe2(ends, O_CLOEXEC) != 0)

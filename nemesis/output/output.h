@@ -27,7 +27,8 @@ struct node_output {
 
 /* Call this before the process starts. `log_roots` lists the directories besides `directory` in which the
  * process may keep log files, and ends with NULL. Without that list there is no witness. */
-int node_output_open(struct node_output *output, const char *directory, char *const *log_roots, struct error *error);
+int node_output_open(struct node_output *output, const char *directory, char *const *log_roots,
+                     struct error *error);
 
 /* Gives the calling process a mount namespace in which `log` in its working directory is another file. Does
  * nothing if that is not allowed. It is async-signal-safe. */

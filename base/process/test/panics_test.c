@@ -43,6 +43,12 @@ Test(panics, runtimes_and_supervisors_are_recognised) {
       {"Exception in thread \"main\" java.lang.AssertionError"},
       {"F0105 10:00:00.1 7 a.cc:3] Check failed: x"},
       {"==7==ERROR: AddressSanitizer: heap-use-after-free"},
+      {"{\"log\":\"panic: nil map\\n\"}\n{\"log\":\"goroutine 1 [running]:\\n\"}"},
+      {"7:M 05 Jan 2027 10:00:00.000 # === ASSERTION FAILED ==="},
+      {"7:M 05 Jan 2027 10:00:00.000 # Guru Meditation: bad type #object.c:3"},
+      {"2027-01-05 10:00:00.000 UTC [7] PANIC:  could not locate a valid checkpoint record"},
+      {"{\"s\":\"F\", \"c\":\"ASSERT\", \"msg\":\"Invariant failure\"}"},
+      {"# A fatal error has been detected by the Java Runtime Environment:"},
       {"progress 10%\rpanic: bad index"},
       {"Segmentation fault", SIGSEGV},
       {"Aborted (core dumped)", SIGABRT},
@@ -77,6 +83,7 @@ Test(panics, the_words_of_a_server_that_goes_on_are_no_panic) {
                                      "worker exited on signal 15",
                                      "worker exited on signal 64",
                                      "exited: db (terminated by SIGTERM; not expected)",
+                                     "ERROR: AddressSanitizer is disabled",
                                      "==7==ERROR: LeakSanitizer: detected memory leaks"};
   for (size_t i = 0; i < ARRAY_SIZE(logs); i++)
     cr_expect_eq(search(logs[i]).count, 0, "%s", logs[i]);

@@ -43,6 +43,13 @@ static int64_t count_lost_before(const struct history *history, int64_t until_ns
   return count_part(history, until_ns, final_read_ns, ALL_NODES).lost;
 }
 
+static bool is_removal(const struct operation *operation) {
+  const struct arguments *args = operation->arguments;
+  const struct text name =
+      args->kind == OPERATION_CALL ? args->function : text_of(operation_name(args->kind));
+  return has_word(" delete remove unlink rmdir rename ", name);
+}
+
 /* A replica that lags lacks the last writes. One that has most of those, but lacks older ones, will not get
  * them by waiting. */
 static bool has_gap(const struct history *history, int64_t load_ended_ns, int64_t read_ns, int32_t node) {
@@ -53,13 +60,66 @@ static bool has_gap(const struct history *history, int64_t load_ended_ns, int64_
   return 2 * (all.lost - old.lost) < all.acknowledged - old.acknowledged;
 }
 
+struct first_write {
+  uint64_t hash; /* Of a key and a value, or of the key alone */
+  int64_t began_ns;
+  bool is_known;
+};
+
+static uint64_t hash_of(struct text key, struct text value) {
+  const uint64_t hash = checksum(key.data, key.size);
+  return value.data ? checksum_fold(hash, value.data, value.size) : hash;
+}
+
+static void note_write(struct hash_table *writes, const struct operation *write, struct text value) {
+  struct first_write *first = hash_table_add(writes, sizeof *first, hash_of(write->arguments->key, value));
+  if (!first->is_known)
+    *first = (struct first_write){first->hash, write->invoke_time_ns, true};
+}
+
+/* Returns the earliest time at which the write that a read shows can have begun, or 0 if it shows none. */
+static int64_t time_shown_by(const struct hash_table *writes, const struct operation *read) {
+  const struct text key = read->arguments->key, result = operation_output(read);
+  if (!result.data || has_word(" null [] 0 false ", result))
+    return 0;
+  /* `contains` shows its argument. A result that no write has as its value shows only that the key was
+   * written. */
+  const struct text value = text_equal(result, text_of("true")) ? operation_input(read) : result;
+  const struct first_write *first = hash_table_find(writes, sizeof *first, hash_of(key, value));
+  if (!first)
+    first = hash_table_find(writes, sizeof *first, hash_of(key, (struct text){0}));
+  return first ? first->began_ns : 0;
+}
+
+/* A replica that has returned a write has had all earlier ones. Returns true if it lacks some of those. */
+static bool has_forgotten(const struct history *history, int64_t read_ns, int32_t node) {
+  struct hash_table writes = {0};
+  int64_t current_ns = 0;
+  const bool has_sums = model_named(history->model) == MODEL_COUNTER;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    if (at->arguments->kind != OPERATION_CALL || !at->arguments->key.data)
+      continue;
+    if (!function_answers(at->arguments->function)) {
+      note_write(&writes, at, (struct text){0});
+      if (!has_sums) /* A total that equals an amount does not show that add. */
+        note_write(&writes, at, operation_input(at));
+    } else if (at->node == node && at->outcome == OUTCOME_OK) {
+      const int64_t shown_ns = time_shown_by(&writes, at);
+      current_ns = shown_ns > current_ns ? shown_ns : current_ns;
+    }
+  }
+  hash_table_free(&writes, sizeof(struct first_write));
+  return count_part(history, current_ns, read_ns, node).lost > 0;
+}
+
 void losses_note_gap(json_t *losses, const struct history *history, const struct timeline *timeline) {
   const int64_t read_ns = timeline->final_read.began_ns;
   const size_t load = COUNT_WHILE(i, history->count, history->operations[i].invoke_time_ns < read_ns);
   if (document_integer(losses, "lost_at_some_nodes", 0) == 0 || load == 0)
     return;
   for (int32_t node = 1; node <= (int32_t)timeline->node_count; node++)
-    if (has_gap(history, history->operations[load - 1].invoke_time_ns, read_ns, node)) {
+    if (has_gap(history, history->operations[load - 1].invoke_time_ns, read_ns, node) ||
+        has_forgotten(history, read_ns, node)) {
       json_object_set_new(losses, "gap_at", json_sprintf("n%d", (int)node));
       return;
     }
@@ -111,6 +171,13 @@ static void withdraw(enum guarantee *level, bool fails) {
   *level = fails || *level == GUARANTEE_FAILS ? GUARANTEE_FAILS : GUARANTEE_UNDECIDED;
 }
 
+static bool has_removal(const struct history *counterexample) {
+  for (size_t i = 0; counterexample && i < counterexample->count; i++)
+    if (is_removal(&counterexample->operations[i]))
+      return true;
+  return false;
+}
+
 /* A write that is missed and soon overwritten looks lost in the history, even if it was only late. The final
  * read includes data that is never overwritten, so a complete one knows better. If the writes alone are not
  * linearizable, a later one has built on the loss. */
@@ -119,6 +186,9 @@ static void withdraw_loss(const json_t *losses, struct check_result *check) {
                            document_integer(losses, "lost", 0) + document_integer(losses, "unread", 1) == 0;
   const bool claims_loss = check->weaker.has_loss || anomaly_is_loss(check->anomaly);
   if (!is_all_back || !claims_loss || check->weaker.writes != GUARANTEE_HOLDS)
+    return;
+  /* That data is never deleted either, so it cannot show a lost removal. */
+  if (has_removal(check->counterexample))
     return;
   check->anomaly = anomaly_without_loss(check->anomaly);
   check->weaker.has_loss = false;

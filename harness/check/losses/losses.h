@@ -33,7 +33,7 @@ int64_t losses_violations(const json_t *losses);
 void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
                        const struct check_result *check);
 
-/* Adds "gap_at" with a node that lacks items which others have, although it does not lag. */
+/* Adds "gap_at" with a node that lacks items which others have, although lag cannot explain that. */
 void losses_note_gap(json_t *losses, const struct history *history, const struct timeline *timeline);
 
 /* Returns true if some node has each lost item, and those that lack it may yet get it. */

@@ -12,7 +12,8 @@ static int64_t calm_since_ns(const struct run_evidence *evidence, int64_t time_n
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const int64_t began_by_ns = document_integer(fault->event, "install_began_ns", fault->installed_ns);
-    const bool has_begun = timeline_fault_was_on(fault, 0, time_ns) || (!fault->skipped && began_by_ns <= time_ns);
+    const bool has_begun =
+        timeline_fault_was_on(fault, 0, time_ns) || (!fault->skipped && began_by_ns <= time_ns);
     if (has_begun && (fault->healed_ns ?: time_ns) > ended_ns)
       ended_ns = fault->healed_ns ?: time_ns;
   }
@@ -30,6 +31,10 @@ static bool is_unexplained(const struct run_evidence *evidence, const json_t *ex
   const int64_t time_ns = document_integer(exit, "time_ns", 0), calm_ns = calm_since_ns(evidence, time_ns);
   const int32_t node = node_number_of(document_string(exit, "node", ""));
   const int64_t connected_ns = document_integer(exit, "connected_ns", 0);
+  /* A server may close the connections that were idle before the final read. */
+  const int64_t read_ns = evidence->timeline->final_read.began_ns;
+  if (connected_ns < read_ns && time_ns >= read_ns)
+    return false;
   return time_ns > evidence->timeline->load_began_ns && connected_ns >= calm_ns &&
          node_served_between(evidence->history, node, calm_ns, document_integer(exit, "sent_ns", 0));
 }
@@ -46,9 +51,12 @@ bool judge_client_exits(const struct run_evidence *evidence, struct judgement *j
     struct entry *entry = is_allowed ? add_caveat(judgement, "client exits", "The")
                                      : add_doubt(judgement, CLASS_CLIENT_EXIT, "Unknown: the");
     entry_append(entry, " client of %s died on a request (%s) at %.3f s, while no fault was active",
-                 document_string(exit, "node", "?"), document_string(exit, "reason", "?"), (double)at_ns / 1e9);
+                 document_string(exit, "node", "?"), document_string(exit, "reason", "?"),
+                 (double)at_ns / 1e9);
     entry_append(entry, *line ? ", with \"%s\"." : ".", shown(line));
-    entry_say(entry, "The response is lost, and may have been wrong: let the client pass it on, or answer \"info\".");
+    entry_say(
+        entry,
+        "The response is lost, and may have been wrong: let the client pass it on, or answer \"info\".");
     entry_say(entry, "See %s/logs/%s.log.", evidence->run, document_string(exit, "client", "?"));
     break;
   }

@@ -46,7 +46,7 @@ struct service_function {
 };
 
 #define FOR_EACH_CELL(cell, function)                                                                        \
-  for (__typeof__(&(function)->cells[0])(cell) = (function)->cells;                                          \
+  for (__typeof__ (&(function)->cells[0])(cell) = (function)->cells;                                         \
        (cell) < (function)->cells + CLUSTER_NODES_MAX; (cell)++)
 
 /* ---- What works ---- */
@@ -263,8 +263,9 @@ static void add_nodes(const struct service *service, const struct service_functi
     if (!has_collapsed(recent_at(service, cell, now_ns)) || lists_node(nodes, name))
       continue;
     if (is_everywhere || cell->was_sharing)
-      json_array_append_new(nodes, json_pack("{s:s, s:s, s:s, s:o}", "node", name, "state", "not serving",
-                                             "function", function->name, "error", document_text(cell->error)));
+      json_array_append_new(nodes,
+                            json_pack("{s:s, s:s, s:s, s:o}", "node", name, "state", "not serving",
+                                      "function", function->name, "error", document_text(cell->error)));
   }
 }
 

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/process/panics.h"
 #include "base/secrets/secrets.h"
 #include "harness/common/document.h"
 #include "harness/store/logs/excerpts.h"
 #include "harness/store/logs/message.h"
 #include "harness/store/store.h"
 #include "nemesis/nemesis.h"
-#include "base/process/panics.h"
 
 /* The runtime, a shell and Assay may each report one crash, within this time. */
 #define SAME_CRASH_NS NS_PER_S
@@ -20,7 +20,7 @@
 struct reading {
   int number; /* Of the node, from 1 */
   json_t *found;
-  FILE *sizes; /* STORE_LOG_SIZES, or NULL */
+  FILE *sizes;           /* STORE_LOG_SIZES, or NULL */
   int64_t size, size_ns; /* The last line that was read from it */
 };
 
@@ -64,8 +64,9 @@ static void add_if_new(json_t *found, json_t *panic) {
 
 static void on_panic(void *context, const struct panic *panic) {
   struct reading *reading = context;
-  json_t *entry = json_pack("{s:o, s:I, s:I}", "node", json_sprintf("n%d", reading->number), "offset",
-                            (json_int_t)panic->offset, "time_ns", (json_int_t)time_of(reading, panic->offset));
+  json_t *entry =
+      json_pack("{s:o, s:I, s:I}", "node", json_sprintf("n%d", reading->number), "offset",
+                (json_int_t)panic->offset, "time_ns", (json_int_t)time_of(reading, panic->offset));
   char line[PANIC_LINE_SIZE];
   switch (panic->kind) {
   case PANIC_MESSAGE:

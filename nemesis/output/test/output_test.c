@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 #include <sys/stat.h>
 
-#include "nemesis/cluster/node.h"
 #include "base/process/panics.h"
+#include "nemesis/cluster/node.h"
 #include "nemesis/test/inside.h"
 
 TestSuite(output, .init = scratch_setup, .fini = scratch_teardown);
@@ -71,13 +71,19 @@ Test(output, another_node_is_caught_when_it_changes_the_file) {
 }
 
 Test(output, a_panic_in_a_log_file_is_copied_once) {
-  run("mkdir -p data/logs; echo 'panic: one' >data/logs/a; echo 'panic: quoted' | tee logs.py >values");
+  run("mkdir -p data/logs; echo 'panic: one' >data/logs/a; echo 'panic: quoted' | tee logs.py >outbox");
   run("mv data/logs/a data/logs/b; echo 'panic: two' >data/logs/a");
   run("echo 'panic: six' >data/logs/a");
   run("echo started >>data/logs/a; exit 1");
   cr_expect_eq(count_in_log(LOGGED_PANIC "data/logs/a: panic: one\n"), 1);
   cr_expect_eq(count_in_log("panic: two") + count_in_log("panic: six"), 2);
   cr_expect_eq(count_in_log(LOGGED_PANIC), 3);
+}
+
+Test(output, a_log_file_may_begin_with_a_hole) {
+  run("truncate -s 100000 server.out; echo 'panic: gap' >>server.out; printf 'a\\0\\npanic: data\\n' >wal.log");
+  cr_expect_eq(count_in_log(LOGGED_PANIC "server.out: panic: gap\n"), 1);
+  cr_expect_eq(count_in_log(LOGGED_PANIC), 1);
 }
 
 Test(output, vaguer_words_count_only_before_a_failure) {

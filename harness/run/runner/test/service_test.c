@@ -52,7 +52,8 @@ static void inject_fault(struct model *model, double share) {
 static unsigned judge(struct model *model) {
   service_begin_judging(&model->service);
   load(model, 8);
-  for (int period = 0; period < 120 && service_state(&model->service, model->now_ns) != SERVICE_WORKS; period++)
+  for (int period = 0; period < 120 && service_state(&model->service, model->now_ns) != SERVICE_WORKS;
+       period++)
     load(model, 1);
   json_t *nodes = json_array();
   service_add_missing(&model->service, model->now_ns, nodes);
