@@ -26,13 +26,13 @@ static struct text function_of(const struct arguments *args) {
 
 static struct call_counts *counts_of(struct tally *tally, const struct arguments *args, size_t node) {
   const struct text function = function_of(args);
-  for (struct call_counts *at = tally->items; at && at < tally->items + tally->count; at++)
-    if (at->node == node && text_equal(function, text_of(at->function)))
-      return at;
+  for (size_t i = 0; i < tally->count; i++)
+    if (tally->items[i].node == node && text_equal(function, text_of(tally->items[i].function)))
+      return &tally->items[i];
   ARRAY_MAKE_ROOM(tally->items, tally->count, tally->capacity);
   struct call_counts *counts = &tally->items[tally->count++];
   *counts = (struct call_counts){.node = node};
-  assert(function.size < sizeof counts->function);
+  assert(function.data && function.size < sizeof counts->function);
   memcpy(counts->function, function.data, function.size);
   return counts;
 }

@@ -18,7 +18,7 @@ struct model {
 static struct model begin(uint64_t seed) {
   struct model model = {{.time_scale = 1, .live_within_ns = 30 * NS_PER_S}, .now_ns = NS_PER_S};
   random_seed(&model.random, seed);
-  model.calls = 8 << random_below(&model.random, 6);
+  model.calls = UINT64_C(8) << random_below(&model.random, 6);
   return model;
 }
 
