@@ -197,12 +197,17 @@ static uint16_t hash_of_start(const char *text) {
   return (uint16_t)(start * UINT32_C(0x9E3779B1) >> 16);
 }
 
+/* By hash_of_start(): whether a keyword may begin with those bytes. */
+static bool may_begin[UINT16_MAX + 1];
+
+static void index_keywords(void) {
+  for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
+    may_begin[hash_of_start(rules[i].keyword)] = true;
+}
+
 /* Returns the first keyword that begins before `end`, or NULL. A log may have gigabytes, so one pass looks
  * for all keywords. Three bytes after `end` must be readable. */
 static const char *find_keyword(const char *text, const char *end) {
-  static bool may_begin[UINT16_MAX + 1];
-  for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
-    may_begin[hash_of_start(rules[i].keyword)] = true;
   for (; text < end; text++) {
     if (!may_begin[hash_of_start(text)])
       continue;
@@ -233,6 +238,7 @@ static void search_chunk(const struct panic_search *search, const char *text, co
 }
 
 void panics_search(struct panic_search *search) {
+  index_keywords();
   const size_t capacity = CHUNK_BYTES + TRACE_BYTES;
   char *text = xcalloc(capacity + sizeof(uint32_t), 1);
   for (bool has_more = true; has_more;) {
