@@ -19,7 +19,7 @@ enum mask_scope {
   MASK_SCRIPT = MASK_DATA | 4,   /* Also ordinary words from the system's files */
   MASK_VALUES = MASK_SCRIPT | 8, /* Every secret of the set */
   MASK_LOG = MASK_VALUES | MASK_COMMAND,
-  /* Adds to any scope the ordinary words that stand in a sentence, and so are neither a key nor a code. */
+  /* Adds to any scope the ordinary words that appear in a sentence, and so are neither a key nor a code. */
   MASK_SENTENCES = 16,
 };
 

@@ -4,7 +4,7 @@
 #include "harness/judge/verdict/internal.h"
 
 /* Returns the time from which a disturbance that began by `time_ns` no longer breaks connections. */
-static int64_t calm_since_ns(const struct run_evidence *evidence, int64_t time_ns) {
+static int64_t fault_free_since_ns(const struct run_evidence *evidence, int64_t time_ns) {
   const struct timeline *timeline = evidence->timeline;
   const int64_t grace_ns = system_scale_ns(evidence->settings->cluster.system, CRASH_AFTER_HEAL_NS);
   int64_t ended_ns = 0;
@@ -28,15 +28,16 @@ static int64_t calm_since_ns(const struct run_evidence *evidence, int64_t time_n
 
 /* The manual lets a client exit if it loses its connection, or cannot make one. */
 static bool is_unexplained(const struct run_evidence *evidence, const json_t *exit) {
-  const int64_t time_ns = document_integer(exit, "time_ns", 0), calm_ns = calm_since_ns(evidence, time_ns);
+  const int64_t time_ns = document_integer(exit, "time_ns", 0),
+                fault_free_ns = fault_free_since_ns(evidence, time_ns);
   const int32_t node = node_number_of(document_string(exit, "node", ""));
   const int64_t connected_ns = document_integer(exit, "connected_ns", 0);
   /* A server may close the connections that were idle before the final read. */
   const int64_t read_ns = evidence->timeline->final_read.began_ns;
   if (connected_ns < read_ns && time_ns >= read_ns)
     return false;
-  return time_ns > evidence->timeline->load_began_ns && connected_ns >= calm_ns &&
-         node_served_between(evidence->history, node, calm_ns, document_integer(exit, "sent_ns", 0));
+  return time_ns > evidence->timeline->load_began_ns && connected_ns >= fault_free_ns &&
+         node_served_between(evidence->history, node, fault_free_ns, document_integer(exit, "sent_ns", 0));
 }
 
 bool judge_client_exits(const struct run_evidence *evidence, struct judgement *judgement) {

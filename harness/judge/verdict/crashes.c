@@ -63,7 +63,8 @@ static bool failed_calls(const struct timeline_fault *fault) {
 
 /* Returns true if a correct node may answer the fault with a panic. Damaged data can spread to other nodes,
  * but a failed call cannot. */
-static bool excuses_panic(const struct timeline *timeline, const struct timeline_fault *fault, int32_t node) {
+static bool explains_panic(const struct timeline *timeline, const struct timeline_fault *fault,
+                           int32_t node) {
   if (!failed_calls(fault))
     return false;
   return timeline_fault_hits(timeline, fault, node) || catalogue_find(fault->name)->kind == FAULT_DISK_ROT;
@@ -72,7 +73,7 @@ static bool excuses_panic(const struct timeline *timeline, const struct timeline
 static bool can_explain(const struct timeline *timeline, const struct timeline_fault *fault,
                         const struct crash *crash) {
   if (crash->needs_failure)
-    return excuses_panic(timeline, fault, crash->node);
+    return explains_panic(timeline, fault, crash->node);
   /* An action may shut a node down, but it is normal use, so it excuses no failure. */
   return strcmp(fault->family, ACTION) != 0 || strcmp(crash->reason, "exit status 0") == 0 ||
          signal_of(crash->reason) == SIGTERM || signal_of(crash->reason) == SIGKILL;
@@ -266,8 +267,8 @@ static void add_exit(struct listing *listing, const json_t *notice) {
   if (cause && exit_is_panic(notice))
     restart = restart_before_panic(listing->settings, listing->timeline, listing->history, &crash);
   crash.needs_failure = true;
-  const bool is_excused = find_cause(listing, &crash) && !restart;
-  const bool is_defect = exit_is_panic(notice) && !is_excused;
+  const bool is_explained = find_cause(listing, &crash) && !restart;
+  const bool is_defect = exit_is_panic(notice) && !is_explained;
   /* A node that has to exit, as after its removal, must still do so without a panic. */
   if (document_boolean(notice, "forced", false) && !is_defect)
     return;
@@ -297,13 +298,13 @@ static bool belongs_to_exit(const struct timeline *timeline, const json_t *logge
 }
 
 /* A line may reach the log well after the call that failed, and on other hosts its time is unknown. */
-static bool is_logged_panic_excused(const struct listing *listing, const struct crash *crash) {
+static bool is_logged_panic_explained(const struct listing *listing, const struct crash *crash) {
   const struct timeline *timeline = listing->timeline;
   const int64_t from_ns = crash->time_ns != 0 ? crash->time_ns - listing->settings->live_within_ns : 0;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     const int64_t to_ns = crash->time_ns != 0 ? crash->time_ns + install_ns_of(fault, true) : INT64_MAX;
-    if (excuses_panic(timeline, fault, crash->node) && timeline_fault_was_on(fault, from_ns, to_ns))
+    if (explains_panic(timeline, fault, crash->node) && timeline_fault_was_on(fault, from_ns, to_ns))
       return true;
   }
   return false;
@@ -316,7 +317,7 @@ static void add_logged_panic(struct listing *listing, const json_t *logged) {
     snprintf(reason, sizeof reason, "signal %d (%s)", number, strsignal(number));
   const struct crash crash = {logged, node_number_of(document_string(logged, "node", "?")),
                               document_integer(logged, "time_ns", 0), reason};
-  if (belongs_to_exit(listing->timeline, logged) || is_logged_panic_excused(listing, &crash))
+  if (belongs_to_exit(listing->timeline, logged) || is_logged_panic_explained(listing, &crash))
     return;
   const char *cause =
       cause_of(listing->settings, listing->timeline, listing->history, &crash, &(struct last_crash){0});

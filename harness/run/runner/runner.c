@@ -225,7 +225,7 @@ static void write_stacks(struct runner *runner);
 /* Declares that the system is not live, unless other runs may have slowed it. */
 static void miss_recovery(struct runner *runner) {
   const int64_t period_ns = recovery_time_ns(runner);
-  /* No overload excuses a node that keeps panicking. */
+  /* Overload does not explain a node that keeps panicking. */
   const bool has_panicked = runner->panic_ns > runner->healed_ns;
   const enum crowd_verdict crowd = has_panicked ? CROWD_WAS_ABSENT : runner_await_crowd(runner, period_ns);
   if (crowd == CROWD_IS_AWAITED) {

@@ -147,7 +147,7 @@ static bool has_failures(struct recent recent) {
 }
 
 /* A call that hangs is no failure yet, but the verdict must wait for it. */
-static bool is_troubled(struct recent recent) {
+static bool fails_or_hangs(struct recent recent) {
   return has_failures(recent) || (recent.is_pending && recent.ok + recent.checked == 0);
 }
 
@@ -159,23 +159,23 @@ static double share_of(struct recent recent) {
 }
 
 static bool has_collapsed(struct recent recent) {
-  return is_troubled(recent) && share_of(recent) < 1.0 / COLLAPSE_FACTOR;
+  return fails_or_hangs(recent) && share_of(recent) < 1.0 / COLLAPSE_FACTOR;
 }
 
 static enum service_state state_in_cluster(const struct service *service,
                                            const struct service_function *function, int64_t now_ns) {
   double before = 0, now = 0, failed = 0;
-  bool has_trouble = false;
+  bool has_failing_node = false;
   FOR_EACH_CELL (cell, function) {
     const struct recent recent = recent_at(service, cell, now_ns);
     if (cell->ok >= BASELINE_OK_MIN)
       before += (double)cell->ok / (double)(cell->ok + cell->failed);
     now += share_of(recent);
     failed += recent.failed;
-    has_trouble |= is_troubled(recent);
+    has_failing_node |= fails_or_hangs(recent);
   }
   before = fmin(before, 1);
-  if (!has_trouble || now >= before / COLLAPSE_FACTOR)
+  if (!has_failing_node || now >= before / COLLAPSE_FACTOR)
     return SERVICE_WORKS;
   return failed * before >= FAILURES_MIN ? SERVICE_STOPPED : SERVICE_DOUBTFUL;
 }

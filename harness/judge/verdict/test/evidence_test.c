@@ -117,7 +117,7 @@ Test(crashes, a_fault_explains_nothing_before_its_installation_began) {
   json_decref(kill.event);
 }
 
-Test(crashes, only_failed_calls_and_damaged_files_excuse_a_panic) {
+Test(crashes, only_failed_calls_and_damaged_files_explain_a_panic) {
   static const struct {
     struct timeline_fault fault;
     int violations;
