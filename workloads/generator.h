@@ -193,6 +193,10 @@ bool workload_stores_data(const struct workload *workload);
 bool workload_overwrites(const struct workload *workload);
 /* Generates the model's unconditional write of a new value. */
 void draw_plain_write(struct draw *draw, int object);
+/* For the workloads for which workload_removes() is true, draw_removal() generates the removal of what that
+ * write has made. It returns false for others, and if the client lacks the function. */
+bool workload_removes(const struct workload *workload);
+bool draw_removal(struct draw *draw, int object);
 /* Updates the locks that the client holds after this response. */
 void learn_locks(struct note *note, const struct arguments *call, enum outcome outcome,
                  const struct answer *answer);

@@ -121,6 +121,20 @@ void draw_plain_write(struct draw *draw, int object) {
     draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
 }
 
+bool workload_removes(const struct workload *workload) {
+  return workload->setup_count == 0 && CONTAINER_OF(workload, struct object_workload, workload)->draw_removal;
+}
+
+bool draw_removal(struct draw *draw, int object) {
+  return workload_removes(draw->workload) &&
+         CONTAINER_OF(draw->workload, struct object_workload, workload)->draw_removal(draw, object);
+}
+
+static bool draw_delete(struct draw *draw, int object) {
+  draw_on(draw, object, "delete");
+  return !(draw->unsupported >> workload_function(draw->workload, draw->arguments->function) & 1);
+}
+
 void objects_draw_call(struct draw *draw) {
   const struct object_workload *objects = CONTAINER_OF(draw->workload, struct object_workload, workload);
   const int object = (int)random_below(draw->random, KEYS_PER_SET);
@@ -220,7 +234,7 @@ static const struct object_workload objects[] = {
      .functions = {{"write", 20, CHAIN_START},
                    {"cas", 35, KNOWN_AND_NEW, .is_conditional = true},
                    {"read", 45, NOTHING}}},
-    {OBJECTS("key-value", "put, get, delete and exists"), .overwrites = true,
+    {OBJECTS("key-value", "put, get, delete and exists"), .overwrites = true, .draw_removal = draw_delete,
      .functions =
          {{"put", 40, NEW_VALUE}, {"get", 40, NOTHING}, {"delete", 10, NOTHING}, {"exists", 10, NOTHING}}},
     {OBJECTS("set", "add, contains and read"),

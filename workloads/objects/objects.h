@@ -24,6 +24,7 @@ struct object_workload {
   /* Replaces objects_key(), or is NULL. The variants then follow from the key. */
   struct text (*key_of)(const struct object_workload *workload, const char *top, int object,
                         char out[KEY_CAPACITY]);
+  bool (*draw_removal)(struct draw *draw, int object); /* See draw_removal(). May be NULL. */
   struct call_function
       functions[MODEL_FUNCTIONS_MAX]; /* Begins with the plain write, and ends with a NULL name. */
 };

@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "workloads/final/cold.h"
 #include "workloads/objects/objects.h"
 
 /* The last name is for reading_probe(). */
@@ -48,12 +49,25 @@ static void make_call(struct draw *draw, enum posix_function function, int objec
                                         .value = text_of(value)};
 }
 
+/* Half of the cold names that are removed again are directories. The random calls seldom leave one, so a
+ * short run could otherwise end without a successful rmdir. */
+static bool is_cold_directory(const struct draw *draw, int object) {
+  const unsigned needed = 1u << POSIX_MKDIR | 1u << POSIX_RMDIR;
+  return object == COLD_REMOVED && draw->set->number % 4 < 2 && !(draw->unsupported & needed);
+}
+
 /* The name is unused, so link or create will do on a mount without rename. */
 void posix_draw_write(struct draw *draw, int object) {
   enum posix_function function = POSIX_REPLACE;
   while (function < POSIX_CREATE && draw->unsupported >> function & 1)
     function++;
+  make_call(draw, is_cold_directory(draw, object) ? POSIX_MKDIR : function, object, object);
+}
+
+static bool draw_cold_removal(struct draw *draw, int object) {
+  const enum posix_function function = is_cold_directory(draw, object) ? POSIX_RMDIR : POSIX_UNLINK;
   make_call(draw, function, object, object);
+  return !(draw->unsupported >> function & 1);
 }
 
 static void count_open(struct working_set *set, int function, int target, int change) {
@@ -113,6 +127,7 @@ const struct object_workload workload_posix = {
          .draw = draw_call,
          .learn = learn},
     .overwrites = true,
+    .draw_removal = draw_cold_removal,
     .functions = {[POSIX_REPLACE] = {"replace", 14},
                   [POSIX_LINK] = {"link", 7, .is_conditional = true},
                   [POSIX_CREATE] = {"create", 11, .is_conditional = true},

@@ -187,7 +187,7 @@ static void withdraw_loss(const json_t *losses, struct check_result *check) {
   const bool claims_loss = check->weaker.has_loss || anomaly_is_loss(check->anomaly);
   if (!is_all_back || !claims_loss || check->weaker.writes != GUARANTEE_HOLDS)
     return;
-  /* That data is never deleted either, so it cannot show a lost removal. */
+  /* Only some workloads remove such data, so it need not show a lost removal. */
   if (has_removal(check->counterexample))
     return;
   check->anomaly = anomaly_without_loss(check->anomaly);

@@ -53,7 +53,15 @@ recovery() {
   FRAGILE=1 BUG=garbage expect 2 'died on a request' run --nemesis none --final 200ms --for 1m --seeds 1..1
   FRAGILE=1 expect 0 '' "${restart[@]}" --live-within 30s
 
+  # The load soon overwrites its own keys, so only cold data shows these deletes.
+  describe 'nodes 1' "start exec $toy serve"
+  sed -i 's/cas-register/key-value/' toy/system
+  BUG=unlogged-deletes expect 1 '' under kill-all 2000 100 --time 3s --final 200ms
+  class_is 'lost data'
+  expect 0 '' under kill-all 2000 100 --time 3s --final 200ms
+
   # One of two runs hangs at its restart, either for good or for longer than --live-within.
+  describe 'nodes 1' "start exec $toy serve"
   HANG=600 ONCE=$scratch/toy/forever expect 1 '' "${restart[@]}" --seeds 1..2 --jobs 2
   HANG=5 ONCE=$scratch/toy/slow expect 0 '' "${restart[@]}" --seeds 1..2 --jobs 2 --final 8s
 

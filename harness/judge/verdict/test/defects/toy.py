@@ -72,14 +72,17 @@ class Server:
         if self.leader != HOME:
             return UNAVAILABLE if "REFUSE" in os.environ else ask(self.leader, request)
         key, value = request["key"], request.get("value")
-        if request["f"] == "read":
+        if request["f"] == "exists":
+            return {"type": "ok", "value": self.data.get(key) is not None}
+        if request["f"] in ("read", "get"):
             is_garbled = BUG == "garbage" and self.calls > 200 and is_first_time("garbled")
             return {"type": "ok", "value": "?" if is_garbled else self.data.get(key)}
         if request["f"] == "cas" and self.data.get(key) != value[0]:
             return {"type": "fail", "error": "mismatch"}
         value = value[1] if request["f"] == "cas" else value
-        self.journal.write(json.dumps([key, value]).encode() + b"\n")
-        os.fsync(self.journal.fileno())
+        if BUG != "unlogged-deletes" or request["f"] != "delete":
+            self.journal.write(json.dumps([key, value]).encode() + b"\n")
+            os.fsync(self.journal.fileno())
         self.data[key] = value
         return {"type": "ok"}
 
