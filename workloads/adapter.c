@@ -28,6 +28,9 @@
 #define RESTART_DELAY_NS (200 * NS_PER_MS)
 /* Limit of the restart backoff for a program that never responds. */
 #define RESTART_DELAY_MAX_NS (2 * NS_PER_S)
+/* The backoff is also at most this part of `live_within_ns`. Otherwise a server could be back in time, while
+ * no program runs that would notice it. */
+#define RESTART_DELAYS_PER_RECOVERY 10
 /* A process that reads nothing for at least this long is killed; is_stuck_starting() may allow more.
  * FIRST_START_LIMIT_NS applies until some process has responded, and START_LIMIT_NS afterwards. */
 #define FIRST_START_LIMIT_NS (30 * NS_PER_S)
@@ -406,6 +409,12 @@ static void on_ended(struct child *child) {
   part_closed(adapter);
 }
 
+static int64_t longest_restart_delay_ns(const struct adapter_options *options) {
+  if (options->live_within_ns == 0)
+    return RESTART_DELAY_MAX_NS;
+  return MIN(RESTART_DELAY_MAX_NS, options->live_within_ns / RESTART_DELAYS_PER_RECOVERY);
+}
+
 static int start(struct adapter_program *program, struct error *error) {
   struct adapter *adapter = program->adapter;
   const struct adapter_options *options = &adapter->options;
@@ -421,12 +430,8 @@ static int start(struct adapter_program *program, struct error *error) {
   program->starts++;
   program->killed = program->answered = false;
   program->reading_ns = 0;
-  if (program->restart_delay_ns == 0)
-    program->restart_delay_ns = RESTART_DELAY_NS;
-  else if (2 * program->restart_delay_ns < RESTART_DELAY_MAX_NS)
-    program->restart_delay_ns *= 2;
-  else
-    program->restart_delay_ns = RESTART_DELAY_MAX_NS;
+  const int64_t doubled_ns = MIN(2 * program->restart_delay_ns, longest_restart_delay_ns(options));
+  program->restart_delay_ns = MAX(doubled_ns, RESTART_DELAY_NS);
   const int status = child_start(adapter->loop, &program->child, command.items, NULL, error);
   adapter->open += program->child.running;
   words_free(&command);

@@ -80,6 +80,7 @@ static int open_adapter(struct client_process *process, size_t clients, size_t f
                                          .clients = clients,
                                          .preferred = first_node,
                                          .timeout_ns = request_timeout_ns(options),
+                                         .live_within_ns = options->live_within_ns,
                                          .broken = on_broken,
                                          .fatal = on_fatal,
                                          .died = event_client_exit,

@@ -142,6 +142,7 @@ struct client_options {
   int64_t operations;         /* Maximum number of operations; 0 for no limit. */
   int64_t operations_per_set;
   int64_t request_timeout_ns;
+  int64_t live_within_ns;   /* See adapter_options.live_within_ns. */
   int64_t reread_ns;        /* Delay of the late reads (final/late_reads.h); 0 for none. */
   bool has_long_lived_keys; /* See generator_next_with_long_lived(). */
   /* Clients read from any node, starting with their preferred one, instead of only from the primary. */

@@ -95,6 +95,8 @@ int client_command(int argc, char **argv) {
        "keep some keys in use for 30s, for replicas that lag", 0, 0},
       {"request-timeout", FLAG_DURATION, &options->request_timeout_ns, "TIME",
        "time after which an operation's outcome counts as unknown (default 2s)", 1e7, 600e9},
+      {"live-within", FLAG_DURATION, &options->live_within_ns, "TIME",
+       "restart a client that exits several times within this time (default: at least every 2s)", 0, 86400e9},
       TLS_FLAGS(&s.tls),
       {"tls", FLAG_STRING, &s.certificates, "DIR", "use the TLS certificates that a run generated in DIR", 0,
        0},

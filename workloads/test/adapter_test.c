@@ -54,6 +54,7 @@ static void begin(struct asked *asked, const char *client, size_t clients, size_
                                           .clients = clients,
                                           .per_program = per_program,
                                           .timeout_ns = TIMEOUT_NS,
+                                          .live_within_ns = 2 * NS_PER_S,
                                           .broken = on_broken,
                                           .context = asked};
   cr_assert_eq(adapter_open(&asked->loop, &options, &asked->adapter, &error), 0, "%s", error.message);
@@ -289,6 +290,25 @@ Test(adapter, a_program_that_exits_is_restarted) {
   cr_expect_eq(asked.outcome, OUTCOME_INFO);
   ask(&asked, 0, "2");
   cr_expect_eq(asked.outcome, OUTCOME_OK);
+  end(&asked);
+  scratch_directory_remove(directory);
+}
+
+/* The 12 restarts take 2.4 s. With the longest backoff they would take 19 s. */
+Test(adapter, the_backoff_is_a_small_part_of_the_time_for_recovery) {
+  char *directory = scratch_directory_make();
+  char client[256];
+  struct asked asked;
+  snprintf(
+      client, sizeof client,
+      "echo >>%s/starts; [ $(wc -l <%s/starts) -gt 12 ] || exit 1; while read -r l; do echo '{\"type\":\"ok\"}'; done",
+      directory, directory);
+  const int64_t deadline_ns = time_monotonic_ns() + 18 * NS_PER_S;
+  begin(&asked, client, 1, 1);
+  while (asked.outcome != OUTCOME_OK && time_monotonic_ns() < deadline_ns)
+    ask(&asked, 0, "1");
+  cr_expect_eq(asked.outcome, OUTCOME_OK);
+  cr_expect_lt(time_monotonic_ns(), deadline_ns);
   end(&asked);
   scratch_directory_remove(directory);
 }

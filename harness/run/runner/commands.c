@@ -97,6 +97,7 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
   words_add(words, "--rate=%.17g", settings->rate / (double)processes);
   words_add(words, "--operations-per-set=%" PRId64, settings->operations_per_set);
   words_add(words, "--request-timeout=%" PRId64 "ns", settings->request_timeout_ns);
+  words_add(words, "--live-within=%" PRId64 "ns", settings->live_within_ns);
   if (settings->consistency.level == CONSISTENCY_STALE)
     words_add(words, "--reread-after=%" PRId64 "ns", settings->consistency.bound_ns);
   if (consistency_is_weak(settings->consistency))
