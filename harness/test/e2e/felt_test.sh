@@ -8,7 +8,7 @@ toy='/usr/bin/python3 -S toy.py'
 serve="$toy serve \$DATA/db"
 
 describe() { printf '%s\n' "client $toy client" "nodes 2" "questions primary" "$@" >toy/system; }
-run() { "$assay" run --system ./toy --store "$store" --time 2s --final 200ms --clients 4 --client-processes 1 --rate 300 "$@"; }
+run() { "$assay" run --system ./toy --store "$store" --time 2s --final 200ms --clients 4 --client-processes 1 --rate 300 --floor 10 "$@"; }
 under() { # FAULT [MEMBERS [FLAG…]]
   echo "{\"schedule\": 1, \"nodes\": 2, \"faults\": [{\"fault\": \"$1\", \"at_ms\": 300, \"for_ms\": 1500${2:+, $2}}]}" >faults.json
   run --schedule faults.json "${@:3}"
@@ -37,8 +37,10 @@ READ_ONLY=3 expect 0 '' run --nemesis kill-all --time 4s --fault-duration 200ms
 describe "start $serve; true" "processes one"
 expect 2 'signal missed' under pause "$second"
 OWN_PORT=6379 expect 2 'second server failed' under kill "$second" --live-within 2s
-describe "start (case \$HOST in *.2) sleep 1 ;; esac; $serve); true" "processes one" # n2 listens only after the kill.
-OWN_PORT=6379 expect 2 'second server failed' under kill "$second" --live-within 2s --time 3s
+# The first server of n2 listens only after the kill of its parent.
+await_kill='case $HOST in *.2) mkdir started && while kill -0 $$; do sleep 0.1; done ;; esac'
+describe "start ($await_kill; $serve); true" "processes one"
+OWN_PORT=6379 expect 2 'second server failed' under kill "$second" --live-within 2s --time 4s
 describe "start date >\$DATA/settings; exec $toy serve db"
 expect 2 'wrote nothing' run --nemesis disk-power-loss-all --time 4s --fault-duration 100ms --fault-interval 500ms
 describe "start while sleep 0.1; do date; done >\$DATA/messages & exec $toy serve db"

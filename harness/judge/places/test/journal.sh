@@ -9,5 +9,5 @@ printf '%s\n' "start exec /usr/bin/python3 -S journal.py" "client /usr/bin/pytho
 
 run() {
   "$assay" run --system ./toy --store "$store" --time 3s --final 200ms --live-within 3s --clients 4 --client-processes 1 \
-    --request-timeout 1s --rate 400 "$@"
+    --request-timeout 1s --rate 400 --floor 10 "$@"
 }
