@@ -22,6 +22,9 @@ JOURNAL_TESTS = {
     "shared-store": (180, ("e2e-shared_journal", "e2e-files-shared_journal", "master-shared-journal", "master-shared-store")),
     "errors": (180, ("master-store-faults", "e2e-memory", "e2e-full_disk", "e2e-nemesis_membership")),
 }
+# Nightly tests that need no other system. They are in that tier only because .ci/run has no time for them.
+LONG_TESTS = ("admin-unrestored", "admin-upgrade", "ci-action", "ci-gate", "ci-mutate", "ci-nightly", "ci-nightly-endings",
+              "ci-slurm-output", "ci-tasks", "e2e-disk-places", "systems-posix-workloads")
 OMITTED = (
     "The gate leaves these to `ci/nightly`: other systems, the long calibration and the rest of the nightly tier, the linters, "
     "the master and the harness under the address sanitizer, the Debian packages, mutants, guided search and virtual machines."
@@ -56,6 +59,7 @@ def planned_jobs() -> list[Job]:
         Job("tests/asan", 600, f"{SCRIPTS}/check --quick asan"),
         Job("tests/tsan", 600, f"{SCRIPTS}/check tsan"),
         Job("tests/full", 900, f"{SCRIPTS}/test --tier full --except {done}"),
+        Job("tests/long", 240, f"{SCRIPTS}/test --only {regex_of(*LONG_TESTS)}"),
     ]
 
 
