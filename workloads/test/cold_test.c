@@ -68,7 +68,7 @@ static void run_until(struct load *load, size_t count, int64_t rate) {
     memcpy(executed->name, name.data, name.size);
     const struct text function =
         arguments.kind == OPERATION_CALL ? arguments.function : text_of(operation_name(arguments.kind));
-    memcpy(executed->function, function.data, function.size);
+    snprintf(executed->function, sizeof executed->function, "%.*s", (int)function.size, function.data);
     executed->wrote = workload_is_write(&arguments) && outcome == OUTCOME_OK;
     read_plan_learn(load->plan, &arguments, outcome, &answer);
     generator_learn(load->generator, client, &arguments, outcome, &answer);
