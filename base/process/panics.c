@@ -1,11 +1,13 @@
 #include "base/process/panics.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <regex.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define LINE_BYTES 1000       /* The rest of a longer line is ignored. */
@@ -184,7 +186,8 @@ static size_t read_lines(int fd, char *text, size_t capacity, int64_t offset) {
   const ssize_t got = pread(fd, text, capacity, offset);
   const size_t size = got > 0 ? (size_t)got : 0;
   for (char *at = text; (at = memchr(at, '\0', size - (size_t)(at - text)));)
-    *at = '\n';
+    while (at < text + size && *at == '\0') /* A preallocated file has long runs of them. */
+      *at++ = '\n';
   for (char *at = text; (at = memchr(at, '\r', size - (size_t)(at - text)));)
     *at = '\n';
   text[size] = '\0';
@@ -237,11 +240,19 @@ static void search_chunk(const struct panic_search *search, const char *text, co
   }
 }
 
+/* A log that is truncated while its writer keeps its offset, as by a rotation, may begin with a hole of
+ * gigabytes. */
+static int64_t skip_hole(int fd, int64_t offset) {
+  const int64_t size = lseek(fd, 0, SEEK_END), data = lseek(fd, offset, SEEK_DATA);
+  return MAX(offset, data < 0 && errno == ENXIO ? size : data);
+}
+
 void panics_search(struct panic_search *search) {
   index_keywords();
   const size_t capacity = CHUNK_BYTES + TRACE_BYTES;
   char *text = xcalloc(capacity + sizeof(uint32_t), 1);
   for (bool has_more = true; has_more;) {
+    search->offset = skip_hole(search->fd, search->offset);
     const size_t size = read_lines(search->fd, text, capacity, search->offset);
     has_more = size == capacity;
     /* The rest of a full chunk only shows what follows its last line. */

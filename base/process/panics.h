@@ -39,7 +39,7 @@ struct panic_search {
 };
 
 /* Reports the lines of a file that prove a panic by themselves, even if no process is known to have exited.
- */
+ * It moves the position of the descriptor. */
 void panics_search(struct panic_search *search);
 
 /* Returns true if a line is a PANIC_SIGNAL. */

@@ -112,7 +112,7 @@ Test(panics, a_growing_log_shows_each_panic_once) {
     struct panic_search growing = {memfd_create("log", 0), .found = collect, .context = &found};
     for (size_t written = 0, size; written < log.size; written += size) {
       size = 1 + random_below(&random, log.size - written);
-      cr_assert_eq(file_write_all(growing.fd, log.data + written, size), 0);
+      cr_assert_eq(pwrite(growing.fd, log.data + written, size, (off_t)written), size);
       panics_search(&growing);
     }
     cr_assert_eq(found.count, ARRAY_SIZE(offsets));
@@ -121,4 +121,21 @@ Test(panics, a_growing_log_shows_each_panic_once) {
     close(growing.fd);
     bytes_free(&log);
   }
+}
+
+/* Reading these holes would take hours. */
+Test(panics, holes_are_skipped) {
+  const int64_t hole = INT64_C(1) << 43;
+  static const char first[] = "panic: first", second[] = "panic: second\n";
+  struct found found = {0};
+  struct panic_search sparse = {memfd_create("log", 0), .found = collect, .context = &found};
+  cr_assert_eq(pwrite(sparse.fd, first, strlen(first), hole), strlen(first));
+  cr_assert_eq(pwrite(sparse.fd, second, strlen(second), 2 * hole), strlen(second));
+  cr_assert_eq(ftruncate(sparse.fd, 3 * hole), 0);
+  panics_search(&sparse);
+  cr_assert_eq(found.count, 2);
+  cr_expect_str_eq(found.all[0].line, first);
+  cr_expect_eq(found.all[1].offset, 2 * hole);
+  cr_expect_eq(sparse.offset, 3 * hole);
+  close(sparse.fd);
 }
