@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -22,6 +23,8 @@
 #include "harness/store/store.h"
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
+/* A short --live-within says how fast a system must recover. Its first start may take longer. */
+#define READY_TIMEOUT_MIN_NS (10 * NS_PER_S)
 #define HOSTS_READY_TIMEOUT_NS (180 * NS_PER_S) /* allows for an ssh login on each host */
 #define HEAL_MARGIN_NS (15 * NS_PER_S)          /* beyond the nemesis's own limit */
 #define DRAIN_TIMEOUT_NS (30 * NS_PER_S)
@@ -109,7 +112,8 @@ static int64_t scaled_ns(const struct runner *runner, int64_t timeout_ns) {
 static int64_t ready_timeout_ns(const struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
   if (!settings->cluster.system->traits.reports_status)
-    return supervisor_setup_limit_ns(settings->cluster.system) + 2 * settings->live_within_ns;
+    return supervisor_setup_limit_ns(settings->cluster.system) +
+           MAX(2 * settings->live_within_ns, scaled_ns(runner, READY_TIMEOUT_MIN_NS));
   return settings->cluster.provider == PROVIDER_SSH ? HOSTS_READY_TIMEOUT_NS : READY_TIMEOUT_NS;
 }
 

@@ -46,7 +46,7 @@ with_client() { printf 'start sleep 100\nclient %s' "$1"; }
 broken "$(with_client 'read -r l; yes "{\"type\":\"ok\"}"')" 3 'each operation must get exactly one response'
 for client in 'read -r l; printf "{\"type\":"' 'while read -r l; do :; done' 'echo "cannot connect" >&2; exit 1' \
   'read -r l; head -c 3000000 /dev/zero | tr "\0" x; sleep 100'; do
-  broken "$(with_client "$client")" 3 'a client had no successful operation within 6 s.*logs/client-0.log' --live-within 3s --request-timeout 500ms
+  broken "$(with_client "$client")" 3 'a client had no successful operation within 10 s.*logs/client-0.log' --live-within 3s --request-timeout 500ms
 done
 expect_nothing_left "after clients that violate the protocol"
 broken "$(answers '{"type": "unsupported"}')" 3 'supports no function of the model register'
