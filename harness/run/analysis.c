@@ -104,6 +104,7 @@ static void check(struct analysis *analysis) {
   if (check_history(analysis->history, &options, &analysis->check, &analysis->error) != 0)
     return;
   analysis->evidence.check = &analysis->check;
+  losses_note_divergence(analysis->evidence.losses, analysis->history, &analysis->timeline, &analysis->check);
   if (settings_settle_ns(settings) == 0)
     losses_note_delay(analysis->evidence.losses, analysis->history, &analysis->timeline, &analysis->check);
   focus_on_worst(analysis->history, &analysis->timeline, analysis->evidence.losses, &analysis->check);

@@ -5,6 +5,7 @@
 #include "checker/checker.h"
 #include "checker/verify/specification.h"
 #include "harness/check/losses/losses.h"
+#include "harness/common/document.h"
 #include "workloads/workloads.h"
 
 static int64_t number_of(const json_t *counts, const char *name) {
@@ -470,6 +471,54 @@ Test(losses, lag_explains_no_gap_and_nothing_forgotten) {
     cr_expect_eq(number_of(losses, "lost_at_some_nodes"), cases[i].last - cases[i].first + 1);
     cr_expect_eq(losses_are_certain(losses), cases[i].is_lost, "case %zu", i);
     json_decref(losses);
+  }
+}
+
+/* Returns a history that adds 1, 2 and 3 to a set, which n1 and n2 then read. */
+static struct history *history_of_two_reads(const char *const reads[2]) {
+  struct bytes lines = {0};
+  const char *format =
+      "{\"process\":0,\"time\":%d,\"type\":\"%s\",\"f\":\"%s\",\"key\":\"k\",\"value\":%s,\"node\":%d}\n";
+  const char *const elements[] = {"1", "2", "3"};
+  bytes_append_format(&lines, "{\"history\":1,\"model\":\"set\"}\n");
+  for (int i = 0; i < 3; i++) {
+    bytes_append_format(&lines, format, 2 * i + 1, "invoke", "add", elements[i], 1);
+    bytes_append_format(&lines, format, 2 * i + 2, "ok", "add", elements[i], 1);
+  }
+  for (int i = 0; i < 2; i++) {
+    bytes_append_format(&lines, format, FINAL_NS + 2 * i, "invoke", "read", "null", i + 1);
+    bytes_append_format(&lines, format, FINAL_NS + 2 * i + 1, "ok", "read", reads[i], i + 1);
+  }
+  struct history *history;
+  struct error error;
+  cr_assert_eq(history_parse("example", (const char *)lines.data, lines.size, &history, NULL, &error), 0,
+               "%s", error.message);
+  bytes_free(&lines);
+  return history;
+}
+
+Test(losses, nodes_that_diverged_do_not_lag) {
+  static const struct {
+    const char *reads[2];
+    enum guarantee writes;
+    const char *gap_at;
+  } cases[] = {{{"[1,3]", "[2]"}, GUARANTEE_FAILS, "n2"},
+               {{"[1]", "[2,3]"}, GUARANTEE_FAILS, "n1"},
+               {{"[1,3]", "[2]"}, GUARANTEE_HOLDS, ""},
+               {{"[1,3]", "[2]"}, GUARANTEE_UNDECIDED, ""},
+               {{"[1,2,3]", "[1]"}, GUARANTEE_FAILS, ""}};
+  /* n3 has no client. */
+  const struct timeline timeline = {.node_count = 3, .final_read.began_ns = FINAL_NS};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    struct history *history = history_of_two_reads(cases[i].reads);
+    json_t *losses = losses_count(history, FINAL_NS);
+    cr_assert_gt(number_of(losses, "lost_at_some_nodes"), 0);
+    losses_note_divergence(losses, history, &timeline,
+                           &(struct check_result){.weaker.writes = cases[i].writes});
+    cr_expect_str_eq(document_string(losses, "gap_at", ""), cases[i].gap_at, "case %zu", i);
+    cr_expect_eq(losses_are_certain(losses), *cases[i].gap_at != '\0', "case %zu", i);
+    json_decref(losses);
+    history_free(history);
   }
 }
 

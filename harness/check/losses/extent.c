@@ -125,6 +125,38 @@ void losses_note_gap(json_t *losses, const struct history *history, const struct
     }
 }
 
+static bool has_final_answer(const struct history *history, int64_t read_ns, int32_t node) {
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (at->invoke_time_ns >= read_ns && at->node == node && at->outcome == OUTCOME_OK)
+      return true;
+  return false;
+}
+
+/* After a split brain each side lacks what the other has, so neither is behind. Shards that lag at different
+ * nodes leave the same picture, but their writes have one order. */
+void losses_note_divergence(json_t *losses, const struct history *history, const struct timeline *timeline,
+                            const struct check_result *check) {
+  const int64_t read_ns = timeline->final_read.began_ns;
+  if (document_integer(losses, "lost", 0) == 0 || !losses_are_only_at_laggards(losses) ||
+      check->weaker.writes != GUARANTEE_FAILS)
+    return;
+  int32_t worst_node = 0;
+  int64_t most_lost = 0;
+  for (int32_t node = 1; node <= (int32_t)timeline->node_count; node++) {
+    if (!has_final_answer(history, read_ns, node))
+      continue;
+    const int64_t lost = count_part(history, read_ns, read_ns, node).lost;
+    if (lost == 0)
+      return;
+    if (lost > most_lost) {
+      most_lost = lost;
+      worst_node = node;
+    }
+  }
+  if (worst_node != 0)
+    json_object_set_new(losses, "gap_at", json_sprintf("n%d", (int)worst_node));
+}
+
 void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
                        const struct check_result *check) {
   const int64_t read_ns = timeline->final_read.began_ns, span_ns = read_ns - timeline->load_began_ns;

@@ -35,6 +35,9 @@ void losses_note_delay(json_t *losses, const struct history *history, const stru
 
 /* Adds "gap_at" with a node that lacks items which others have, although lag cannot explain that. */
 void losses_note_gap(json_t *losses, const struct history *history, const struct timeline *timeline);
+/* Also adds it if the writes contradict each other and every node lacks items. Accepts NULL for `losses`. */
+void losses_note_divergence(json_t *losses, const struct history *history, const struct timeline *timeline,
+                            const struct check_result *check);
 
 /* Returns true if some node has each lost item, and those that lack it may yet get it. */
 bool losses_are_only_at_laggards(const json_t *losses);
