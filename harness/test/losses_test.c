@@ -474,6 +474,71 @@ Test(losses, lag_explains_no_gap_and_nothing_forgotten) {
   }
 }
 
+#define REPLICATED_KEYS 40
+
+static void append_call(struct bytes *lines, int64_t *time_ns, const char *function, int key,
+                        const char *value, int node) {
+  const char *format =
+      "{\"process\":0,\"time\":%lld,\"type\":\"%s\",\"f\":\"%s\",\"key\":\"k%d\",\"value\":%s,"
+      "\"node\":%d}\n";
+  const char *argument = strcmp(function, "get") == 0 ? "null" : value;
+  bytes_append_format(lines, format, (long long)(*time_ns)++, "invoke", function, key, argument, node);
+  bytes_append_format(lines, format, (long long)(*time_ns)++, "ok", function, key, value, node);
+}
+
+/* n1 gets one key every 100 ms, and n2 applies them in order while the final read goes on. It never applies
+ * the key `skipped`. Returns whether n2 missed a key from before the last second after it had shown one of
+ * that second. */
+static bool write_catch_up(struct random *random, int skipped, struct bytes *lines, int64_t *read_ns) {
+  int order[REPLICATED_KEYS];
+  int64_t time_ns = 0;
+  bytes_append_format(lines, "{\"history\":1,\"model\":\"key-value\"}\n");
+  for (int key = 0; key < REPLICATED_KEYS; key++) {
+    time_ns = (key + 1) * 100 * NS_PER_MS + key;
+    append_call(lines, &time_ns, "put", key, "1", 1);
+    order[key] = key;
+  }
+  *read_ns = time_ns;
+  random_shuffle(random, order, REPLICATED_KEYS, sizeof *order);
+  int applied = (int)random_below(random, REPLICATED_KEYS);
+  bool has_shown_recent = false, has_gap = false;
+  for (int i = 0; i < REPLICATED_KEYS; i++) {
+    const int key = order[i];
+    applied += random_chance(random, 0.1) ? (int)random_below(random, REPLICATED_KEYS) : 0;
+    const bool has_key = key < applied && key != skipped, is_recent = key >= REPLICATED_KEYS - 10;
+    append_call(lines, &time_ns, "get", key, "1", 1);
+    append_call(lines, &time_ns, "get", key, has_key ? "1" : "null", 2);
+    has_gap |= has_shown_recent && !has_key && !is_recent;
+    has_shown_recent |= has_key && is_recent;
+  }
+  return has_gap;
+}
+
+Test(losses, a_replica_that_catches_up_during_the_final_read_has_no_gap) {
+  struct random random;
+  random_seed(&random, 1);
+  int gaps = 0;
+  for (int round = 0; round < 400; round++) {
+    const int skipped = round % 2 ? (int)random_below(&random, REPLICATED_KEYS) : -1;
+    struct bytes lines = {0};
+    struct timeline timeline = {.node_count = 2};
+    const bool has_gap = write_catch_up(&random, skipped, &lines, &timeline.final_read.began_ns);
+    cr_assert(skipped >= 0 || !has_gap);
+    struct history *history;
+    struct error error;
+    cr_assert_eq(history_parse("example", (const char *)lines.data, lines.size, &history, NULL, &error), 0,
+                 "%s", error.message);
+    json_t *losses = losses_count(history, timeline.final_read.began_ns);
+    losses_note_gap(losses, history, &timeline);
+    cr_assert_str_eq(document_string(losses, "gap_at", ""), has_gap ? "n2" : "", "round %d", round);
+    gaps += has_gap;
+    json_decref(losses);
+    history_free(history);
+    bytes_free(&lines);
+  }
+  cr_expect_gt(gaps, 50);
+}
+
 /* Returns a history that adds 1, 2 and 3 to a set, which n1 and n2 then read. */
 static struct history *history_of_two_reads(const char *const reads[2]) {
   struct bytes lines = {0};

@@ -28,16 +28,16 @@ json_t *losses_count_marked(const struct history *history, struct text initial);
 /* Returns the number of lost and unexpected items, each of which is a violation. Accepts NULL. */
 int64_t losses_violations(const json_t *losses);
 
-/* extent.c: if reads lagged during the load, adds "may_be_delayed" if the final read lacks only the last
- * writes, or else "reads_lagged" if it lacks no old one. Call it only if the final read did not wait. */
-void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
-                       const struct check_result *check);
-
-/* Adds "gap_at" with a node that lacks items which others have, although lag cannot explain that. */
+/* gaps.c: adds "gap_at" with a node that lacks items which others have, if lag cannot explain that. */
 void losses_note_gap(json_t *losses, const struct history *history, const struct timeline *timeline);
 /* Also adds it if the writes contradict each other and every node lacks items. Accepts NULL for `losses`. */
 void losses_note_divergence(json_t *losses, const struct history *history, const struct timeline *timeline,
                             const struct check_result *check);
+
+/* extent.c: if reads lagged during the load, adds "may_be_delayed" if the final read lacks only the last
+ * writes, or else "reads_lagged" if it lacks no old one. Call it only if the final read did not wait. */
+void losses_note_delay(json_t *losses, const struct history *history, const struct timeline *timeline,
+                       const struct check_result *check);
 
 /* Returns true if some node has each lost item, and those that lack it may yet get it. */
 bool losses_are_only_at_laggards(const json_t *losses);
