@@ -6,6 +6,7 @@ Tests run in parallel and restart servers, so a port that is merely free now is 
 ephemeral range, so no outgoing connection takes one. A background process keeps the port before them bound, which tells other
 callers that the block is taken.
 """
+import ctypes
 import os
 import random
 import select
@@ -22,7 +23,10 @@ def claim(first):
     return marker
 
 
-owner = os.pidfd_open(int(sys.argv[1]))
+# A Python that was built for old kernels has no os.pidfd_open().
+owner = ctypes.CDLL(None, use_errno=True).pidfd_open(int(sys.argv[1]), 0)
+if owner < 0:
+    sys.exit(f"cannot watch process {sys.argv[1]}: {os.strerror(ctypes.get_errno())}")
 for first in random.sample(range(20000, 32000, BLOCK), 100):
     try:
         marker = claim(first)

@@ -33,7 +33,7 @@ Test(histogram, quantiles_match_the_sorted_values_within_a_thousandth) {
     qsort(values, COUNT, sizeof *values, compare_uint64);
     static const double quantiles[] = {0.0001, 0.001, 0.5, 0.9, 0.99, 0.999, 1};
     for (size_t i = 0; i < ARRAY_SIZE(quantiles); i++) {
-      const double exact = (double)values[(size_t)ceil(quantiles[i] * COUNT) - 1];
+      const double exact = (double)values[(size_t)ceil(quantiles[i] * (double)COUNT) - 1];
       const double found = (double)histogram_quantile(histogram, quantiles[i]);
       cr_assert(found >= exact && found <= exact * 1.001, "quantile %g: %g for %g", quantiles[i], found,
                 exact);
@@ -97,7 +97,7 @@ Test(histogram, the_percentile_text_matches_the_sorted_values) {
     while (exact < COUNT && (double)values[exact] <= value * 1000 * 1.0000001 + 0.5)
       exact++;
     cr_assert_eq(count, exact, "%.80s: %lu values are at or below it", line, exact);
-    cr_assert(share > previous && (double)count / COUNT >= share - 1e-9, "%.80s", line);
+    cr_assert(share > previous && (double)count / (double)COUNT >= share - 1e-9, "%.80s", line);
     previous = share;
     lines++;
   }

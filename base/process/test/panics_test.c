@@ -90,9 +90,10 @@ Test(panics, the_words_of_a_server_that_goes_on_are_no_panic) {
 }
 
 Test(panics, a_line_keeps_its_message_in_any_file) {
-  cr_expect_str_eq(search("thread 'a' panicked at a.rs:1:2:\ngap\n").all[0].line,
-                   "thread 'a' panicked at a.rs:1:2: gap");
-  cr_expect_str_eq(search(LOGGED_PANIC "data/a.log: PANIC: gap\n").all[0].line, "PANIC: gap");
+  const struct found two_lines = search("thread 'a' panicked at a.rs:1:2:\ngap\n");
+  cr_expect_str_eq(two_lines.all[0].line, "thread 'a' panicked at a.rs:1:2: gap");
+  const struct found own_file = search(LOGGED_PANIC "data/a.log: PANIC: gap\n");
+  cr_expect_str_eq(own_file.all[0].line, "PANIC: gap");
 }
 
 /* The log grows by random amounts, which end within lines, and spans several chunks of the search. */
@@ -112,7 +113,7 @@ Test(panics, a_growing_log_shows_each_panic_once) {
     struct panic_search growing = {memfd_create("log", 0), .found = collect, .context = &found};
     for (size_t written = 0, size; written < log.size; written += size) {
       size = 1 + random_below(&random, log.size - written);
-      cr_assert_eq(pwrite(growing.fd, log.data + written, size, (off_t)written), size);
+      cr_assert_eq(pwrite(growing.fd, log.data + written, size, (off_t)written), (ssize_t)size);
       panics_search(&growing);
     }
     cr_assert_eq(found.count, ARRAY_SIZE(offsets));

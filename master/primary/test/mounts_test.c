@@ -97,7 +97,8 @@ Test(mounts, refuses_invalid_requests) {
   cr_assert(renamed("/p/m/f", "/n/f").status == ANSWER_INVALID, "a file cannot be moved between mounts");
   cr_assert(renamed("/p/m/f", "/f").status == ANSWER_INVALID, "a file cannot be moved out of a mount");
   cr_assert_eq(renamed("/p/m/f", "/p/m/d/f").status, ANSWER_OK);
-  cr_assert_str_eq(at(OPERATION_STAT, "/p/m/d/f").source, "/u/f", "a rename does not change the source path");
+  const struct fake_answer moved = at(OPERATION_STAT, "/p/m/d/f");
+  cr_assert_str_eq(moved.source, "/u/f", "a rename does not change the source path");
   cr_assert_eq(at(OPERATION_UNMOUNT, "/p/m").status, ANSWER_OK);
   cr_assert_not(at(OPERATION_EXISTS, "/p/m/d/f").exists);
   cr_assert_eq(renamed("/p", "/q").status, ANSWER_OK);
@@ -141,7 +142,8 @@ Test(mounts, persisted_applies_only_to_the_right_file) {
   note.args.creator = file.creator;
   cr_assert(ask_and_wait(cluster->leader, note).status == ANSWER_INVALID, "the file is not completed");
   at(OPERATION_COMPLETE, "/m/new");
-  cr_assert_str_eq(at(OPERATION_STAT, "/m/new").source, "");
+  const struct fake_answer completed = at(OPERATION_STAT, "/m/new");
+  cr_assert_str_eq(completed.source, "");
   note.args.creator++;
   cr_assert(ask_and_wait(cluster->leader, note).status == ANSWER_NOT_FOUND, "the creator does not match");
   note.args.creator--;
@@ -150,7 +152,8 @@ Test(mounts, persisted_applies_only_to_the_right_file) {
             "the destination is outside the mount's directory");
   note.args.destination = text_of("/u/new");
   cr_assert_eq(ask_and_wait(cluster->leader, note).status, ANSWER_OK);
-  cr_assert_str_eq(at(OPERATION_STAT, "/m/new").source, "/u/new");
+  const struct fake_answer persisted = at(OPERATION_STAT, "/m/new");
+  cr_assert_str_eq(persisted.source, "/u/new");
   cr_assert_eq(at(OPERATION_STAT, "/m/new").version, 2, "persisting must not change the version");
 }
 

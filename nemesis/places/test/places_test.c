@@ -144,7 +144,8 @@ Test(places, a_cleanup_is_reached_by_repeating_the_crash_before_it) {
   const struct crash_moment first =
       crash(&journal, table, (struct crash_moment){{"sync new", "write new"}, .occurrence = 1});
   cr_assert_not(recover(&journal, table));
-  cr_assert_str_empty(places_choose_first(table, kill).place.call, "an ordinary kill may do");
+  const struct crash_moment unchosen = places_choose_first(table, kill);
+  cr_assert_str_empty(unchosen.place.call, "an ordinary kill may do");
 
   for (int i = 0; i < 2; i++) {
     places_arm(table, &(struct aim){.fault = kill, .targets = {true}});
@@ -159,9 +160,12 @@ Test(places, a_cleanup_is_reached_by_repeating_the_crash_before_it) {
   places_load(later, rows);
   const struct crash_moment chosen = places_choose_first(later, kill);
   cr_expect(crash_moment_matches(&chosen, &first.place));
-  cr_expect_str_empty(places_choose_first(later, catalogue_find("crash-point-power-recovery")).place.call);
+  const struct crash_moment other_fault =
+      places_choose_first(later, catalogue_find("crash-point-power-recovery"));
+  cr_expect_str_empty(other_fault.place.call);
   places_row(later, first.place)->is_avoided = true;
-  cr_expect_str_empty(places_choose_first(later, kill).place.call);
+  const struct crash_moment avoided = places_choose_first(later, kill);
+  cr_expect_str_empty(avoided.place.call);
   json_decref(rows);
   places_free(table);
   places_free(later);

@@ -94,7 +94,8 @@ Test(log_errors, only_the_message_counts_in_every_format) {
 }
 
 Test(log_errors, a_field_may_have_an_error_code) {
-  cr_expect_str_eq(log_message_of("{\"msg\":\"failed\",\"term\":3,\"error\":28}", 0).text, "failed error 28");
+  const struct log_message message = log_message_of("{\"msg\":\"failed\",\"term\":3,\"error\":28}", 0);
+  cr_expect_str_eq(message.text, "failed error 28");
 }
 
 Test(log_errors, variants_crowd_out_nothing_and_an_overflow_is_stated) {
