@@ -1,7 +1,13 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(assay VERSION 1.0.0 LANGUAGES C)
 
-set(CMAKE_C_STANDARD 11)
+if((CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16) OR
+   (CMAKE_C_COMPILER_ID STREQUAL Clang AND CMAKE_C_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "${CMAKE_C_COMPILER} is version ${CMAKE_C_COMPILER_VERSION}, but Assay needs GCC 16 or clang 22: "
+                      "name one in CC, or see ci/install-toolchain --help")
+endif()
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
@@ -109,12 +115,13 @@ endfunction()
 
 # Embeds a file in the program as the NUL-terminated array SYMBOL, and appends the generated C file to the list SOURCES.
 function(assay_embed file symbol sources)
-  file(READ ${file} content HEX)
-  string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," content "${content}")
-  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c
-    CONTENT "extern const unsigned char ${symbol}[];\nconst unsigned char ${symbol}[] = {${content}0};\n")
+  cmake_path(ABSOLUTE_PATH file)
+  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c @ONLY CONTENT [[
+const unsigned char @symbol@[] = {
+#embed "@file@" suffix(,)
+  0};
+]])
   set(${sources} ${${sources}} ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c PARENT_SCOPE)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
 endfunction()
 
 # Makes the installation fail if one of the files is not built. Install rules run in declaration order, so these checks run before

@@ -14,13 +14,16 @@ ARG SETUP=etcd
 
 # The packages have their own layer, so that changing the programs' source does not install them again.
 COPY ci /usr/src/assay/ci
-RUN /usr/src/assay/ci/setup $SETUP && apt-get clean && rm -rf /var/lib/apt/lists/*
+RUN /usr/src/assay/ci/setup $SETUP toolchain && apt-get clean && rm -rf /var/lib/apt/lists/*
 
+# Debian's GCC and CMake are too old. The newer ones are removed after the build.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY . /usr/src/assay
 RUN cd /usr/src/assay && \
+    MAMBA_ROOT_PREFIX=/tmp/toolchain/cache ci/install-toolchain /tmp/toolchain && export PATH=/tmp/toolchain/bin:$PATH && \
     ASSAY_WERROR=OFF ci/build release programs && \
     cmake --install build/release --prefix /usr/local && \
-    rm -rf build
+    rm -rf build /tmp/toolchain
 
 # Runs are stored in ./store.
 WORKDIR /data

@@ -90,12 +90,20 @@ runs:
         path: ${{ steps.setup.outputs.prefix }}
         key: ${{ steps.setup.outputs.cache-key }}
 
+    - name: Install micromamba, for a newer compiler
+      if: steps.setup.outputs.toolchain == 'missing' && steps.restore.outputs.cache-hit != 'true'
+      uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+        generate-run-shell: "false"
+
     - id: build
       name: Build Assay
       shell: bash
       run: exec "$GITHUB_ACTION_PATH/ci/action" build
       env:
         ASSAY_PREFIX: ${{ steps.setup.outputs.prefix }}
+        ASSAY_TOOLCHAIN: ${{ steps.setup.outputs.toolchain }}
         INPUT_MASTER: ${{ inputs.master }}
 
     # actions/cache would save only at the end of a job that passes.

@@ -29,7 +29,7 @@ fetch() {
   printf 'fetching %s %s into %s\n' "$name" "$version" "$cache"
   cp "$folder/pom.xml" "$work" || exit
   if ! (cd "$work" && mvn --batch-mode --quiet --update-snapshots --strict-checksums "-Dtested.version=$version" \
-    -DoutputDirectory=lib org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies >log 2>&1); then
+    -DoutputDirectory=lib org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies >log 2>&1); then
     sed 's/\x1b\[0m//g' "$work/log" >&2
     fail "Maven cannot fetch $name $version: check the version, the network, and any mirror in ~/.m2/settings.xml"
   fi

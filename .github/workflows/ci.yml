@@ -35,6 +35,11 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
+      - run: ci/install-toolchain /usr/local
       - run: .ci/run --no-lint
 
   # The code follows Debian 12's clang-format and linters. This job also works without that release's backports.
@@ -53,8 +58,15 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      # Without the backports, Go is too old for go vet, and only gofmt runs.
-      - run: ci/setup raftkv || ci/setup go
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
+      - run: ci/install-toolchain /usr/local
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: harness/campaign/search/test/raftkv/go.mod
+          cache: false
       - run: ci/setup browser && ci/check --quick lint
 
   # Uses action.yml as another repository would, on the runner's own system.

@@ -72,12 +72,16 @@ jobs:
           path: build/corpus
           key: corpus-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: corpus-
-      - run: ci/setup master test lint zookeeper
-      - if: contains(fromJSON('["gallery", "tests"]'), steps.task.outputs.kind)
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
           generate-run-shell: false
+      - run: ci/install-toolchain /usr/local
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: harness/campaign/search/test/raftkv/go.mod
+          cache: false
+      - run: ci/setup master test lint zookeeper
       - if: contains(fromJSON('["gallery", "tests"]'), steps.task.outputs.kind)
         run: ci/install-nightly packages
       - if: contains(fromJSON('["tests/all", "tests/asan"]'), steps.task.outputs.name)
@@ -115,6 +119,11 @@ jobs:
           pattern: night-*
           merge-multiple: true
           path: night
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
+      - run: ci/install-toolchain /usr/local
       - run: ci/setup master test
       - if: always()
         run: exec ci/nightly --gather --output night --allowed-skips ci/allowed-skips.txt

@@ -38,6 +38,11 @@ jobs:
           source ci/packaging/archive.sh
           [ "$GITHUB_REF_NAME" = "v$(source_version)" ] ||
             { echo "::error::CMakeLists.txt has version $(source_version): tag the commit as v$(source_version), or change the version"; exit 1; }
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
+      - run: ci/install-toolchain /usr/local
       - run: ci/setup master package
       - run: ci/package --test archive debs sources
       - uses: actions/upload-artifact@v6

@@ -107,7 +107,7 @@ class Build:
             try:
                 from . import places
             except ImportError as missing:
-                raise Failure(f"{missing}: run ci/setup lint, which installs python3-clang") from None
+                raise Failure(f"{missing}: run ci/setup lint, which installs python3-clang-22") from None
             command = self.compilers[file]
             flags = [word for before, word in zip(command, command[1:])
                      if word.startswith(("-I", "-D", "-std", "-isystem")) or before == "-isystem"]

@@ -20,7 +20,7 @@ NEIGHBOUR = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "=="}
 OPPOSITE = {"true": "false", "false": "true"}
 INTEGER = re.compile(r"(0[xX][0-9a-fA-F]+|[0-9]+)([uUlL]*)")
 # Statements that start with these words only check or log, so they are not mutated.
-SILENT = {"assert", "_Static_assert", "log_debug", "log_info", "log_warn", "log_error"}
+SILENT = {"assert", "_Static_assert", "static_assert", "log_debug", "log_info", "log_warn", "log_error"}
 NAMED_DEFECT = {"bug_active", "bug_any_active"}
 JUMPS = {"return", "break", "continue", "goto"}
 ASSIGNMENTS = {"=", "+=", "-=", "*=", "/=", "%=", "|=", "&=", "^=", "<<=", ">>=", "++", "--"}

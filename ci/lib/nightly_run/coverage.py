@@ -42,8 +42,8 @@ def output_of(*command: str | Path) -> str:
 def export_lcov() -> str:
     """Returns one LCOV report after the other. In a joint report, llvm-cov would count only one program's main()."""
     merged = RESULTS / "merged.profdata"
-    output_of("llvm-profdata", "merge", "-o", merged, *RESULTS.glob("*.profraw"))
-    return "".join(output_of("llvm-cov", "export", "--format=lcov", f"--instr-profile={merged}", f"{checkout.BIN}/{program}")
+    output_of("llvm-profdata-22", "merge", "-o", merged, *RESULTS.glob("*.profraw"))
+    return "".join(output_of("llvm-cov-22", "export", "--format=lcov", f"--instr-profile={merged}", f"{checkout.BIN}/{program}")
                    for program in PROGRAMS)
 
 
@@ -81,7 +81,7 @@ def missed_lines(coverage: Coverage, root: Path) -> list[str]:
 
 def main(arguments: list[str], _caller: str) -> int:
     flags = parse_flags(arguments)
-    for tool in ("clang", "llvm-profdata", "llvm-cov"):
+    for tool in ("clang-22", "llvm-profdata-22", "llvm-cov-22"):
         if not shutil.which(tool):
             raise Failure(f"{tool} is missing: run ci/setup lint")
     checkout.build("coverage")

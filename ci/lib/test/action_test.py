@@ -3,7 +3,8 @@
 
 usage: action_test.py BIN
 
-sudo, sysctl, id, cmake and ci/setup are stand-ins that record their calls, so the test changes nothing on the machine.
+sudo, sysctl, id, cmake, ci/setup and ci/install-toolchain are stand-ins that record their calls, so the test changes nothing
+on the machine.
 """
 
 import contextlib
@@ -106,6 +107,7 @@ class ActionTest(unittest.TestCase):
         (self.action / "CMakeLists.txt").write_text("project(assay VERSION 7.8.9 LANGUAGES C)\n")
         self.github = {}
         write_script(self.action / "ci/setup", RECORD)
+        write_script(self.action / "ci/install-toolchain", '[ "$1" != --check ] || exit "${OLD_TOOLCHAIN-0}"\n' + RECORD)
         for name, text in STAND_INS.items():
             write_script(self.scratch / "path" / name, text)
 
@@ -152,6 +154,9 @@ class ActionTest(unittest.TestCase):
         inputs = {name: job.expand(value) for name, value in step["with"].items()}
         self.assertTrue(all(inputs.values()), inputs)
         name = step["uses"].split("@")[0]
+        if name == "mamba-org/setup-micromamba":
+            job.log += "micromamba is installed\n"
+            return {}
         if name == "actions/upload-artifact":
             job.artifacts[inputs["name"]] = sorted(os.listdir(inputs["path"]))
             return {}
@@ -359,6 +364,19 @@ class ActionTest(unittest.TestCase):
         self.assertIn("-DASSAY_MASTER=ON", self.use(inputs | {"master": "true"}).calls)
         (self.action / "new.c").touch()
         self.assertIn("cmake", self.use(inputs).calls)
+
+    def test_toolchain_is_installed_only_for_a_build_that_lacks_it(self):
+        inputs = {"histories": str(EXAMPLES / "queue-twice.jsonl")}
+        old = self.use(inputs, OLD_TOOLCHAIN="1")
+        self.assert_result(old, 1, "invalid")
+        self.assertIn("micromamba is installed", old.log)
+        self.assertRegex(old.calls, r"install-toolchain .*/toolchain\ncmake ")
+        cached = self.use(inputs, OLD_TOOLCHAIN="1")
+        recent = self.use(inputs | {"master": "true"})
+        self.assertIn("cmake", recent.calls)
+        for job in cached, recent:
+            self.assertNotIn("micromamba", job.log)
+            self.assertNotIn("install-toolchain", job.calls)
 
     def publish(self, program):
         """Serves a release whose `assay` is the given script. Returns its folder and the runner's variables."""

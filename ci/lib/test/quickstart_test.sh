@@ -11,7 +11,7 @@ printf '#!/bin/sh\necho "[$*]" >>setup.log\n' >"$project/ci/setup"
 printf '#!/bin/sh\nprintf "<%%s>" "$@"\nexit "${VERDICT:-0}"\n' >"$project/assay"
 chmod +x "$project/ci/setup" "$project/assay"
 cat >"$project/CMakeLists.txt" <<'END'
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(miniature NONE)
 set(ASSAY_MASTER AUTO CACHE STRING "")
 add_custom_target(assay-base COMMAND ${CMAKE_COMMAND} -E environment >environment)

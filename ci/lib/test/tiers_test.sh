@@ -16,7 +16,7 @@ ln -s /bin/true "$scratch/ci/setup"
 ln -s /bin/true "$scratch/ci/fetch-canonical-raft"
 printf '%s\n' 'b full 0.5' 'c nightly alone # a comment' >"$scratch/ci/tiers.txt"
 cat >"$scratch/CMakeLists.txt" <<'CMAKE'
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tiers NONE)
 set(ASSAY_HAS_MASTER TRUE)
 set(CRITERION_LIBRARY unused)

@@ -7,9 +7,18 @@ source "$(dirname "$0")/lib.sh"
 # Prints the instructions of a Dockerfile, one per line.
 instructions() { awk '/^[ \t]*(#|$)/ { next } sub(/\\$/, "") { line = line $0; next } { print line $0; line = "" }' "$1"; }
 
+# Executes COPY. The test machine's micromamba replaces that of the published image.
+copy() { # [--from=IMAGE] SOURCE TARGET
+  mkdir -p "${*: -1}"
+  case $1 in
+  --from=mambaorg/micromamba:*) cp "$here/${2##*/}" "$3" ;;
+  *) cp -a "$here/context/$1/." "$2" ;;
+  esac
+}
+
 # Builds the image in the current system. Sets $workdir and the array $default_command.
 build_image() {
-  local instruction operands source target variables=()
+  local instruction operands words variables=()
   workdir=/
   rm -rf /var/lib/apt/lists/* # Base images have no package indexes.
   while read -r instruction operands; do
@@ -18,7 +27,7 @@ build_image() {
     FROM) variables=() ;;
     ARG) variables+=("$operands") ;;
     WORKDIR) workdir=$operands && mkdir -p "$workdir" ;;
-    COPY) read -r source target <<<"$operands" && mkdir -p "$target" && cp -a "$here/context/$source/." "$target" ;;
+    COPY) read -r -a words <<<"$operands" && copy "${words[@]}" ;;
     RUN) env -C "$workdir" -u LANG -u LC_ALL "${variables[@]}" sh -c "$operands" </dev/null >"$scratch/log" 2>&1 || ! tail -n 40 "$scratch/log" ;;
     CMD) mapfile -t default_command < <(python3 -c 'import json, sys; print(*json.loads(sys.argv[1]), sep="\n")' "$operands") ;;
     *) ! echo "this test does not implement $instruction" >&2 ;;
@@ -41,6 +50,7 @@ if [ "$here" = /srv/test ]; then
   finish
 fi
 
+command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed (to enable: put it on the PATH)"; exit 77; }
 checkout=$(realpath "$here/../../..")
 base=$(instructions "$checkout/Dockerfile" | sed -n 's/^ARG BASE=//p')
 case $base in
@@ -49,6 +59,6 @@ debian:13) suite=trixie ;;
 *) fail "this test does not know the codename of the base image '$base'"; finish ;;
 esac
 mkdir -p "$scratch/test/context"
-cp "$here/lib.sh" "$0" "$scratch/test/"
+cp "$here/lib.sh" "$0" "$(command -v micromamba)" "$scratch/test/"
 tar -c -C "$checkout" --anchored --exclude-from <(sed 's|^|./|' "$checkout/.dockerignore") . | tar -x -C "$scratch/test/context" || exit 3
 "$checkout/ci/fresh-root" --bare "$scratch/test" $suite /srv/test/dockerfile_test.sh </dev/null

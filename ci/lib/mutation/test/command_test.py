@@ -15,7 +15,7 @@ FILE = "master/raft/toy.c"
 TOY = {
     ".gitignore": "/build/\n",
     "ci/tools/equivalent-mutants/raft.txt": "",
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
 project(toy C)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -20,7 +20,7 @@ def programs(*names: str) -> None:
 
 def libclang() -> None:
     if not importlib.util.find_spec("clang"):
-        skip("python3-clang is not installed", "ci/setup lint")
+        skip("python3-clang-22 is not installed", "ci/setup lint")
 
 
 def bubblewrap() -> None:
