@@ -140,6 +140,7 @@ static int read_steps(struct lists *lists, struct error *error) {
   return status;
 }
 
+// NOLINTBEGIN(clang-analyzer-core.NullDereference): `steps` is null only if there are none
 static void group_steps(struct lists *lists) {
   const struct list_step *steps = lists->steps;
   for (groups_begin(&lists->steps_of_key, lists->key_count); groups_next_pass(&lists->steps_of_key);)
@@ -151,6 +152,7 @@ static void group_steps(struct lists *lists) {
       if (steps[i].is_append)
         groups_add(&lists->appends_of_key, steps[i].key, i);
 }
+// NOLINTEND(clang-analyzer-core.NullDereference)
 
 static int sort_appends(struct lists *lists, uint32_t key, struct error *error) {
   uint32_t *appends = lists->appends_of_key.items + lists->appends_of_key.first[key];

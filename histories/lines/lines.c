@@ -150,6 +150,7 @@ int lines_next(struct line_source *source, struct line_text *line, struct error 
   if (!source->file && read_budget_check(source->budget, source->name, error) != 0)
     return ERR_BUDGET; /* For a file, refill() checks the budget. */
   for (;;) {
+    assert(source->at || source->left == 0);
     const char *end =
         source->left > searched ? memchr(source->at + searched, '\n', source->left - searched) : NULL;
     if (end) {

@@ -1,5 +1,6 @@
 #include "master/mounts/under_roots.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -25,6 +26,7 @@ int under_roots_set(struct under_roots *roots, const char *const *items, size_t 
 
 const char *under_roots_find(const struct under_roots *roots, struct text path) {
   for (size_t i = 0; i < roots->count; i++) {
+    assert(roots->items[i]);
     const struct text root = text_of(roots->items[i]);
     if (path_valid(path) && ((path.size == root.size && memcmp(path.data, root.data, root.size) == 0) ||
                              path_lies_under(path, root)))

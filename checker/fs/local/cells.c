@@ -1,5 +1,6 @@
 #include "checker/fs/local/cells.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define CARRIED_MORE 4096u /* extra cells allowed in addition to twice the number of problem paths */
@@ -112,6 +113,7 @@ void cells_make(struct path_cells *cells, const struct problem *problem) {
     add_cell(cells, path->parent, path->name, path->depth);
     cells->depth_max = 2 * path->depth > cells->depth_max ? 2 * path->depth : cells->depth_max;
   }
+  assert(cells->cells); /* Every problem has the root among its paths. */
   cells->cells[PATH_ROOT].may.standing = STANDS_DIRECTORY;
   struct hash_table renames = {0};
   for (uint32_t i = 0; i < problem->step_count; i++) {
