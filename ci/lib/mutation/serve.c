@@ -24,7 +24,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-constexpr int TICK_MS = 25, LONGEST_MS = 300000;
+constexpr int TICK_MS = 25;
+constexpr int LONGEST_MS = 300000;
 enum { EXIT_PASSED = 77 }; /* Not 0, because a case that calls exit(0) midway has not passed. */
 
 /* Test() and TestSuite() put their descriptions into these sections. */
