@@ -15,12 +15,14 @@ owner() {
   file=$(readlink -f "$1")
   dpkg-query -S "$file" "${file#/usr}" 2>/dev/null | head -n 1 | cut -d: -f1
 }
+# A compiler from outside the distribution may put its own libstdc++ first on the loader's path.
+distribution=/usr/lib/$(dpkg-architecture --query DEB_HOST_MULTIARCH)
 needed=$(
   for file in "$bin"/assay "$bin"/assay-master "$bin"/assay-worker "$bin"/../lib/assay/libassay-clock.so; do
     names=$(objdump -p "$file" | awk '$1 == "NEEDED" { print $2 }')
     [ -n "$names" ] || { echo "no-libraries-of-$file"; continue; }
     # Only direct dependencies count. apt installs the indirect ones.
-    ldd "$file" | awk '$2 == "=>" && $3 ~ /^\// { print $1, $3 }' | while read -r name path; do
+    LD_LIBRARY_PATH=$distribution ldd "$file" | awk '$2 == "=>" && $3 ~ /^\// { print $1, $3 }' | while read -r name path; do
       ! grep -qxF -- "$name" <<<"$names" || owner "$path"
     done
   done | sort -u | grep -vx libc6
