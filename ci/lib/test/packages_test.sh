@@ -9,11 +9,12 @@ release=$(. /etc/os-release; [ "${ID-}" != debian ] || echo "${VERSION_ID-}")
 grep -q "^  - on Debian $release also:" docs/how-to/other-hosts.md ||
   { echo "skipped: docs/how-to/other-hosts.md lists no libraries for this distribution (to enable: ci/fresh-root trixie ci/test, on Debian)"; exit 77; }
 
-# Prints the package that owns a library. dpkg records the real file rather than its link, under either /usr/lib or /lib.
+# Prints the package that owns a library. dpkg records the link or only the real file, under either /usr/lib or /lib. A newer
+# compiler may have pointed the link at a file of its own.
 owner() {
   local file
   file=$(readlink -f "$1")
-  dpkg-query -S "$file" "${file#/usr}" 2>/dev/null | head -n 1 | cut -d: -f1
+  dpkg-query -S "$1" "$file" "${file#/usr}" 2>/dev/null | head -n 1 | cut -d: -f1
 }
 # A compiler from outside the distribution may put its own libstdc++ first on the loader's path.
 distribution=/usr/lib/$(dpkg-architecture --query DEB_HOST_MULTIARCH)
