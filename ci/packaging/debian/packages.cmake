@@ -14,7 +14,7 @@ set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "") # each package has its own
 # The dependency is explicit, because dpkg-shlibdeps would accept an older libraft, which loses committed entries.
 set(libraft "libraft0 (>= 0.22.1)")
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_BINARY_DIR}/without-libraft.cmake)
-file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "set(SHLIBDEPS_EXECUTABLE dpkg-shlibdeps -xlibraft0)\n")
+file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "set(SHLIBDEPS_EXECUTABLE [[${CMAKE_CURRENT_LIST_DIR}/shlibdeps]])\n")
 
 set(CPACK_DEBIAN_HARNESS_PACKAGE_NAME assay)
 set(CPACK_DEBIAN_HARNESS_PACKAGE_SECTION devel)
