@@ -140,7 +140,7 @@ struct words ssh_command(const struct cluster_hosts *hosts, const struct ssh_hos
 int cluster_leftovers_command(const struct cluster_hosts *hosts, uint64_t cluster_id, size_t node,
                               bool remove, struct words *command, struct error *error) {
   char id[24], name[24];
-  struct ssh_host host;
+  struct ssh_host host = {};
   snprintf(id, sizeof id, "%" PRIu64, cluster_id);
   snprintf(name, sizeof name, "n%zu", node + 1);
   const int status = ssh_host_find(hosts, name, &host, error);
