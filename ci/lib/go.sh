@@ -14,8 +14,7 @@ with_go_settings() { # COMMAND…
 # Prints the version of Go that raftkv needs.
 go_minimum() { sed -n 's/^go //p' $raftkv/go.mod; }
 
-# Returns 0 if Go is installed, and recent enough for raftkv.
+# Returns 0 if Go is installed, and recent enough for raftkv. The caller must have sourced script.sh.
 has_recent_go() {
-  command -v go >/dev/null && [[ $(with_go_settings go env GOVERSION) =~ go([0-9.]+) ]] &&
-    printf '%s\n' "$(go_minimum)" "${BASH_REMATCH[1]}" | sort --version-sort --check=quiet
+  command -v go >/dev/null && prints_at_least "$(go_minimum)" with_go_settings go env GOVERSION
 }
