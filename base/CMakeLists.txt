@@ -1,4 +1,4 @@
-add_library(assay-base STATIC error.c log.c random.c time.c bytes.c pages.c file.c flags.c machine.c manual/help.c manual/manual.c printable.c disk_space.c process/reap.c process/spawn.c process/status.c
+add_library(assay-base STATIC error.c log.c random.c time.c bytes.c codes.c pages.c file.c flags.c machine.c manual/help.c manual/manual.c printable.c disk_space.c process/reap.c process/spawn.c process/status.c
   process/panics.c containers/hash_table.c containers/heap.c containers/region.c containers/sorted.c containers/ddmin.c containers/words.c
   secrets/arguments.c secrets/recognise.c secrets/secrets.c secrets/shape.c secrets/usages.c)
 target_link_libraries(assay-base PUBLIC PkgConfig::libxxhash m)

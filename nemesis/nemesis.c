@@ -101,6 +101,9 @@ int nemesis_install_due(struct nemesis *nemesis, size_t which, bool may_retry, s
   const int aimed = schedule_aim(schedule, which, &facts, &aim, error);
   if (aimed != 0)
     return skip(nemesis, which, NULL, may_retry && aimed == ERR_UNAVAILABLE, error);
+  if (!nemesis->has_counted_traffic)
+    nemesis_report_traffic(nemesis);
+  nemesis->has_counted_traffic = true;
   const struct nemesis_plan plan = *schedule_plan(schedule, which);
   const struct fault_observation before = nemesis_observation(nemesis, time_monotonic_ns());
   json_t *value = nemesis_fault_json(nemesis, &plan, &aim);
@@ -213,6 +216,8 @@ static void report_healed(struct nemesis *nemesis, const struct present *healed,
   const char *idle = failed ? NULL : present_idle_reason(healed);
   if (idle)
     json_object_set_new(value, "no_effect", json_string(idle));
+  else if (!failed)
+    overtime_note_effect(&nemesis->overtime, &healed->aim);
   nemesis_write_history(nemesis, false, failed ? "skip" : "heal", value, now_ns);
   if (present_awaits_clock(healed))
     json_object_set_new(value, "drift_ended_ns", json_integer(healed->heal_began_ns));
@@ -245,6 +250,8 @@ int nemesis_heal_present(struct nemesis *nemesis, size_t which, struct error *er
     report_stuck(nemesis, which, value, error, now_ns);
   } else {
     const struct present healed = *present;
+    if (present_has_waited_in_vain(&healed, &schedule->failover, now_ns))
+      json_object_set_new(value, "awaited_failover", json_true());
     schedule_healed(schedule, which, now_ns);
     nemesis->healed_at = nemesis->seen.counts[COUNTER_OPERATION];
     /* Make the next random fault wait for a successful operation (see nemesis_is_served()), unless the system
@@ -314,7 +321,7 @@ static void act(struct nemesis *nemesis, size_t which) {
 
 static void on_timer(uv_timer_t *timer);
 
-static void wait_for_turn(struct nemesis *nemesis) {
+void nemesis_wait_for_turn(struct nemesis *nemesis) {
   int64_t poll_ns = nemesis->upgrade.due_ns;
   if (nemesis_read_logs(nemesis))
     poll_ns = time_monotonic_ns() + LOG_POLL_NS;
@@ -378,7 +385,8 @@ static void on_timer(uv_timer_t *timer) {
   }
   if (!nemesis->writer)
     schedule_end(&nemesis->schedule, time_monotonic_ns());
-  wait_for_turn(nemesis);
+  nemesis_continue_overtime(nemesis);
+  nemesis_wait_for_turn(nemesis);
 }
 
 /* -- Setup ----------------------------------------------------------------------------------------------- */
@@ -386,6 +394,7 @@ static void on_timer(uv_timer_t *timer) {
 static void on_closed(uv_handle_t *handle) {
   struct nemesis *nemesis = CONTAINER_OF(handle, struct nemesis, timer);
   script_free(&nemesis->schedule.script);
+  overtime_free(&nemesis->overtime);
   layers_free(&nemesis->servers.layers);
   free(nemesis);
 }
@@ -425,7 +434,8 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
                                            options->failover_wait_ns,
                                            options->until_failover_ns,
                                            options->follow_ups,
-                                           system_scale_ns(cluster->system, FOLLOW_UP_SCALE_NS)};
+                                           system_scale_ns(cluster->system, FOLLOW_UP_SCALE_NS),
+                                           options->hold_isolated_ns};
     status = schedule_draw(&made->schedule, &drawn, &facts, error);
   }
   if (status == 0)
@@ -442,6 +452,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   *nemesis = made;
   if (options->report_unavailable)
     nemesis_emit_unavailable(made, options);
+  nemesis_prepare_overtime(made, options);
   return 0;
 }
 
@@ -451,7 +462,8 @@ static void observe(struct nemesis *nemesis) {
   if (!nemesis->started || nemesis->stopping)
     return;
   schedule_observe(&nemesis->schedule, &nemesis->seen, time_monotonic_ns());
-  wait_for_turn(nemesis);
+  nemesis_continue_overtime(nemesis);
+  nemesis_wait_for_turn(nemesis);
 }
 
 static void raise_to(uint64_t *counter, uint64_t value) {
@@ -569,7 +581,7 @@ int nemesis_install(struct nemesis *nemesis, const char *entry, uint64_t *number
   *number = schedule_plan(&nemesis->schedule, which)->number;
   if (script_due(&nemesis->schedule.script, time_monotonic_ns()) == which)
     status = nemesis_install_due(nemesis, which, false, error);
-  wait_for_turn(nemesis);
+  nemesis_wait_for_turn(nemesis);
   return status;
 }
 
@@ -588,7 +600,7 @@ int nemesis_heal(struct nemesis *nemesis, uint64_t number, struct error *error) 
   status = status == GOES_ON ? 0 : status;
   if (number == 0 && status == 0)
     status = nemesis_restart_dead(nemesis, error);
-  wait_for_turn(nemesis);
+  nemesis_wait_for_turn(nemesis);
   return status;
 }
 
@@ -648,6 +660,7 @@ void nemesis_start(struct nemesis *nemesis) {
       local_disks_write_back(local_disks(nemesis->cluster), &error) != 0)
     log_error("%s", error.message); /* The next fault on that disk fails too. */
   note_load(nemesis);
+  nemesis_report_traffic(nemesis);
   schedule_begin(&nemesis->schedule, time_monotonic_ns());
   upgrade_begin(nemesis);
   observe(nemesis);

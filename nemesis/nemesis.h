@@ -117,6 +117,7 @@ struct cluster_options {
   const struct cluster_file *files;
   uint64_t cluster_id;        /* Passed to the nodes in the variable RUN. If it is 0, they get 1. */
   struct cluster_hosts hosts; /* Only for PROVIDER_SSH. */
+  bool counts_traffic;        /* Only for PROVIDER_NETNS: enable cluster_count_traffic(). */
   bool keep; /* Only for PROVIDER_SSH: keep the remote files, so that the cluster can be restarted. */
 };
 
@@ -275,6 +276,8 @@ const char *cluster_link_kind(const struct cluster *cluster);
 /* Stores the number of Assay's firewall rules in the kernel, and the number of packets they have dropped
  * since they were set. */
 int cluster_count_rules(struct cluster *cluster, size_t *rules, uint64_t *dropped, struct error *error);
+/* Stores the bytes that each node has received from the others. Returns false if they are not counted. */
+bool cluster_count_traffic(struct cluster *cluster, uint64_t *bytes);
 /* Returns true if the kernel reports none of Assay's firewall rules and no traffic shaping. */
 bool cluster_links_clear(struct cluster *cluster, struct error *error);
 
@@ -299,8 +302,10 @@ struct nemesis_options {
   int64_t interval_ns; /* Mean time from a heal to the next fault; 0 for the default of 1.8 s. */
   int64_t duration_ns; /* Mean duration of a fault; 0 for the default of 2.4 s. */
   int64_t failover_wait_ns, until_failover_ns; /* See struct schedule_options. */
-  const char *follow_ups;                      /* See fault_follow_ups_check(). May be NULL. */
-  int64_t load_ns;                             /* The time over which an upgrade in `families` is spread */
+  int64_t hold_isolated_ns;                    /* Likewise */
+  const char *asked;      /* The names that must take effect; see nemesis_finish(). May be NULL. */
+  const char *follow_ups; /* See fault_follow_ups_check(). May be NULL. */
+  int64_t load_ns;        /* The time over which an upgrade in `families` is spread */
   /* NULL-terminated list of strings such as "FAULTS=30s"; may be NULL. The faults that a string names are
    * taken out of the normal rotation and injected at that mean interval. */
   const char *const *paces;
@@ -376,6 +381,7 @@ struct nemesis;
  *   evidence  when healed: the measured effects, such as {"packets_dropped": …}
  *   heal_began_ns  when healed: the time until which the fault was fully in place
  *   no_effect when healed: why the fault had no effect, if the evidence shows that
+ *   awaited_failover  true when healed, if a node wrote while it was cut off and none took over in time
  *   drift_ended_ns  when a drift is healed: the time at which the clock began its return
  *   reason    when skipped or stuck, and for an act that failed
  *   lacking   true when skipped because the cluster does not support the fault
@@ -394,6 +400,8 @@ struct nemesis;
  * "started_ns" is the time of the node's last start.
  *
  * {"event": "unavailable", "faults": {FAULT: reason}} lists selected faults that cannot be injected.
+ *
+ * {"event": "asked", "faults": [NAME]} lists the names in `asked` that can be injected.
  *
  * {"event": "places", "places": […], "full": false} has the coverage of crash points at
  * the end.
@@ -430,6 +438,14 @@ void nemesis_start(struct nemesis *nemesis);
 /* Starts or resumes every node that is not running, unless an active fault keeps it down or it is meant to
  * stay down. May also be called after nemesis_stop(). */
 void nemesis_revive(struct nemesis *nemesis);
+/* Ends the random faults as soon as they have done what was asked (schedule/overtime.h). Emits {"event":
+ * "overtime", "reason": …} for each reason to go on, and then {"event": "finished"}. Call nemesis_stop()
+ * after that, or earlier to give up. */
+void nemesis_finish(struct nemesis *nemesis);
+/* Emits {"event": "traffic", "bytes": […]}: what each serving node has received from the other nodes so far.
+ * That also happens when the faults start, and before the first one. Does nothing without `counts_traffic`.
+ */
+void nemesis_report_traffic(struct nemesis *nemesis);
 /* Stops injecting faults, heals the active ones, starts every node that is not running, and verifies the
  * result with the kernel. Then calls `healed` from the loop with status 0, or with an error that says what
  * could not be undone. May be called only once. */

@@ -14,6 +14,20 @@ static void emit(struct nemesis *nemesis, json_t *event, int64_t time_ns) {
   json_decref(event);
 }
 
+void nemesis_emit(struct nemesis *nemesis, json_t *event) {
+  emit(nemesis, event, time_monotonic_ns());
+}
+
+void nemesis_report_traffic(struct nemesis *nemesis) {
+  uint64_t bytes[CLUSTER_NODES_MAX];
+  if (!cluster_count_traffic(nemesis->cluster, bytes))
+    return;
+  json_t *counts = json_array();
+  for (size_t i = 0; i < cluster_serving_nodes(nemesis->cluster); i++)
+    json_array_append_new(counts, json_integer((json_int_t)bytes[i]));
+  nemesis_emit(nemesis, json_pack("{s:s, s:o}", "event", "traffic", "bytes", counts));
+}
+
 json_t *nemesis_error_json(const struct error *error) {
   json_t *text = json_string(error->message);
   return text ? text : json_string("the message is not valid UTF-8; see the log");

@@ -8,12 +8,16 @@
 #include "nemesis/inject/fault_ops.h"
 #include "nemesis/inject/servers.h"
 #include "nemesis/places/places.h"
-#include "nemesis/schedule/schedule.h"
+#include "nemesis/schedule/overtime.h"
 
 struct nemesis {
   uv_loop_t *loop;
   struct cluster *cluster;
   struct schedule schedule;
+  struct overtime overtime;
+  bool is_in_overtime;
+  char overtime_reason[160]; /* The last one that was reported */
+  bool has_counted_traffic;  /* Before the first fault */
   uv_timer_t timer;
   int primary, old_primary;
   uint64_t primary_term;
@@ -56,6 +60,9 @@ struct nemesis {
 /* Injects the script's entry `which`, or the next random fault, or reports why it is skipped. */
 int nemesis_install_due(struct nemesis *nemesis, size_t which, bool may_retry, struct error *error);
 
+/* Sets the timer for whatever is due next. */
+void nemesis_wait_for_turn(struct nemesis *nemesis);
+
 /* Returns true unless the next random fault still waits for a client operation to succeed. */
 bool nemesis_is_served(const struct nemesis *nemesis, int64_t now_ns);
 
@@ -97,6 +104,12 @@ bool upgrade_has_priority(const struct nemesis *nemesis);
  * reported any that it gave up. */
 bool upgrade_finish(struct nemesis *nemesis);
 
+/* ---- nemesis_overtime.c ---- */
+
+void nemesis_prepare_overtime(struct nemesis *nemesis, const struct nemesis_options *options);
+/* Call this after each turn. It does nothing before nemesis_finish(). */
+void nemesis_continue_overtime(struct nemesis *nemesis);
+
 /* ---- nemesis_logs.c ---- */
 
 /* Makes the entries due whose line has been logged. Returns true if it must be called again soon. */
@@ -121,6 +134,9 @@ json_t *nemesis_observation_json(const struct nemesis *nemesis, const struct fau
  * emitted as an "error" event. */
 void nemesis_write_history(struct nemesis *nemesis, bool start, const char *f, const json_t *value,
                            int64_t time_ns);
+
+/* Emits an event with the current time. Takes ownership of it. */
+void nemesis_emit(struct nemesis *nemesis, json_t *event);
 
 /* Emits a "fault" event. Takes ownership of `value`. */
 void nemesis_emit_fault(struct nemesis *nemesis, const char *phase, json_t *value, int64_t time_ns);

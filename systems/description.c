@@ -56,6 +56,8 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"time-scale", FLAG_DOUBLE, &system->time_scale, NULL, NULL, 0.1, TIME_SCALE_MAX},
        .syntax = VALUE_NUMBER},
       {{"faults", FLAG_STRING, &system->faults, NULL, NULL, 0, 0}, .syntax = VALUE_LIST},
+      {{"allow", FLAG_STRING, &system->allow}, .syntax = VALUE_LIST, .is_recent = true},
+      {{"require", FLAG_STRING, &system->require}, .syntax = VALUE_LIST, .is_recent = true},
       {{"corrupt", FLAG_STRING, &system->corrupt, NULL, NULL, 0, 0}, .syntax = VALUE_GLOBS},
       {{"consistency", FLAG_STRING, &system->consistency, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
       {{"settle", FLAG_DURATION, &system->settle_ns, NULL, NULL, 1e6, 86400e9}, .syntax = VALUE_NUMBER},
@@ -400,6 +402,19 @@ static void apply_choices(const struct reading *reading, struct system_descripti
     system->tmp = is_word(reading->tmp, "shared") ? SYSTEM_TMP_SHARED : SYSTEM_TMP_PRIVATE;
 }
 
+/* Rewrites names with spaces or commas between them as the value of a flag. Accepts NULL. */
+static void separate_by_commas(char *names) {
+  char *end = names, *state = NULL;
+  for (const char *name = names ? strtok_r(names, ", \t\n", &state) : NULL; name;
+       name = strtok_r(NULL, ", \t\n", &state)) {
+    const size_t size = strlen(name);
+    if (end > names)
+      *end++ = ',';
+    memmove(end, name, size + 1);
+    end += size;
+  }
+}
+
 /* Checks the form of the list and its roles. The harness checks the names of the faults. */
 static int check_faults(const struct reading *reading, struct system_description *system) {
   if (description_matches(system->faults, "[^, \t][ \t]+[^, \t]"))
@@ -443,6 +458,10 @@ static int check(const struct reading *reading, struct system_description *syste
   system->action_ns = system->action_ns ?: system_scale_ns(system, ACTION_NS);
   system->nodes_line = line_of(reading, "nodes");
   system->faults_line = line_of(reading, "faults");
+  system->allow_line = line_of(reading, "allow");
+  system->require_line = line_of(reading, "require");
+  separate_by_commas(system->allow);
+  separate_by_commas(system->require);
   system->version_line = line_of(reading, "version");
   system->needs_line = line_of(reading, "needs");
   if (status == 0 && system->faults)
@@ -523,11 +542,12 @@ static void free_group(struct system_role *role) {
 void system_free(struct system_description *system) {
   if (!system || system == system_own())
     return;
-  char *const texts[] = {system->name,       system->directory,  system->start,        system->join,
-                         system->peer,       system->between,    system->setup,        system->client,
-                         system->model,      system->snapshots,  system->faults,       system->corrupt,
-                         system->log_errors, system->bootstrap,  system->consistency,  system->probe,
-                         system->version,    system->add_member, system->remove_member};
+  char *const texts[] = {system->name,       system->directory,  system->start,         system->join,
+                         system->peer,       system->between,    system->setup,         system->client,
+                         system->model,      system->snapshots,  system->faults,        system->corrupt,
+                         system->log_errors, system->bootstrap,  system->consistency,   system->probe,
+                         system->version,    system->add_member, system->remove_member, system->allow,
+                         system->require};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (size_t i = 0; i < system->role_count; i++)

@@ -111,6 +111,7 @@ struct system_description {
   int64_t setup_ns;       /* how long `setup` may take; 0 if the description does not say */
   double time_scale;      /* multiplies the default durations of a run */
   char *faults;           /* the default of --nemesis, or NULL */
+  char *allow, *require;  /* what is added to the flags of those names, or NULL */
   char *corrupt;          /* space-separated globs of the files below DATA that may be corrupted, or NULL */
   char *consistency;      /* the default for --consistency, or NULL */
   int64_t settle_ns;      /* the default for --settle, or 0 */
@@ -119,7 +120,7 @@ struct system_description {
   bool external;          /* the cluster already runs: Assay starts no node */
   struct words addresses; /* HOST:PORT of each external node; empty if the client finds them itself */
   /* The lines of some keys, for errors that are found after loading; 0 if the key is absent. */
-  int nodes_line, faults_line, needs_line, version_line;
+  int nodes_line, faults_line, allow_line, require_line, needs_line, version_line;
   enum system_tmp tmp;
   enum system_clock clock;
   bool shares_directory; /* all nodes see one directory, SHARED */

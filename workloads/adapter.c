@@ -649,6 +649,11 @@ uint64_t adapter_program(const struct adapter *adapter, size_t client) {
   return adapter->programs[client % adapter->program_count].starts;
 }
 
+bool adapter_has_ended(const struct adapter *adapter, size_t client, uint64_t incarnation) {
+  const struct adapter_program *program = &adapter->programs[client % adapter->program_count];
+  return program->starts != incarnation || program->killed || !program->child.running;
+}
+
 static void handle_closed(uv_handle_t *handle) {
   part_closed(handle->data);
 }

@@ -86,6 +86,9 @@ bool adapter_has_answered(const struct adapter *adapter);
 /* Returns the incarnation number of the client's program. It changes each time the program is restarted. */
 uint64_t adapter_program(const struct adapter *adapter, size_t client);
 
+/* Returns true if that incarnation of the client's program has exited or been killed. */
+bool adapter_has_ended(const struct adapter *adapter, size_t client, uint64_t incarnation);
+
 /* Kills the programs. Pending operations get no callback. The adapter is freed once the loop has run. Accepts
  * NULL. */
 void adapter_close(struct adapter *adapter);

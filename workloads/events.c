@@ -23,6 +23,11 @@ void event_idle(void) {
   print_event(json_pack("{s:s}", "event", "idle"));
 }
 
+void event_cold_lock(const char *key, int64_t acquired_ns, const char *state) {
+  print_event(json_pack("{s:s, s:s, s:I, s:s}", "event", "cold-lock", "key", key, "acquired_ns",
+                        (json_int_t)acquired_ns, "state", state));
+}
+
 void event_one_node(const struct client_session *session) {
   print_event(json_pack("{s:s, s:I, s:I}", "event", "one-node", "process",
                         (json_int_t)session->process_number, "node", (json_int_t)session->only_node));

@@ -15,6 +15,7 @@
 /* A group leaves its working set when this many mutations in a row have failed, over at least this time. */
 #define STUCK_FAILURES 8
 #define STUCK_NS (5 * NS_PER_S)
+#define STUCK_LOCKS_NS NS_PER_S
 /* A racing operation is the best of 2^k candidates, where k is random from 0 to this value. */
 #define CANDIDATE_DOUBLINGS 4
 
@@ -506,6 +507,10 @@ bool generator_next_cold(struct generator *generator, size_t client, int64_t now
   return true;
 }
 
+const char *generator_take_cold_key(struct generator *generator) {
+  return cold_take_key(&generator->cold, generator);
+}
+
 void generator_next_with_long_lived(struct generator *generator, size_t client, int64_t now_ns,
                                     struct arguments *arguments) {
   generator_next(generator, client, arguments);
@@ -610,17 +615,20 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
 }
 
 void generator_leave_stuck_set(struct generator *generator, size_t client, const struct arguments *arguments,
-                               enum outcome outcome, int64_t now_ns) {
+                               enum outcome outcome, const struct answer *answer, int64_t now_ns) {
   struct note *note;
   struct working_set *set = set_of(generator, client, &note);
-  if (arguments->kind == OPERATION_CALL || !operation_is_mutation(arguments->kind) || note->cold ||
-      note->set != set->number)
+  const bool is_lock = arguments->kind == OPERATION_CALL && generator->model->kind == OBJECT_LOCK;
+  const bool counts = is_lock ? outcome == OUTCOME_OK || text_equal(answer->value, text_of(LOCK_REFUSED))
+                              : arguments->kind != OPERATION_CALL && operation_is_mutation(arguments->kind);
+  if (!counts || note->cold || note->set != set->number)
     return;
   if (outcome == OUTCOME_OK)
     set->failures = 0;
   else if (set->failures++ == 0)
     set->failing_since_ns = now_ns;
-  else if (set->failures >= STUCK_FAILURES && now_ns - set->failing_since_ns >= STUCK_NS)
+  else if (set->failures >= STUCK_FAILURES &&
+           now_ns - set->failing_since_ns >= (is_lock ? STUCK_LOCKS_NS : STUCK_NS))
     begin_set(generator, client / GROUP_SIZE, set->number + 1);
 }
 

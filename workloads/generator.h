@@ -134,6 +134,9 @@ struct workload {
 extern const struct workload workload_mixed, workload_register, workload_names, workload_moves,
     workload_blocks, workload_batches;
 
+/* Returns a key that the load never uses, as JSON. It is valid until the next call on the generator. */
+const char *generator_take_cold_key(struct generator *generator);
+
 struct weight {
   enum operation_kind kind;
   unsigned weight;

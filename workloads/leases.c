@@ -25,6 +25,12 @@ static struct lease *find(const struct client_session *session) {
   return NULL;
 }
 
+/* A session with an adapter of its own is its only client. */
+static uint64_t program_of(const struct client_session *session) {
+  return adapter_program(session->adapter,
+                         session->adapter == session->process->adapter ? session->index : 0);
+}
+
 static struct arguments lapse_of(const struct lease *lease) {
   return (struct arguments){.kind = OPERATION_CALL, .function = text_of("lapse"), .key = text_of(lease->key)};
 }
@@ -53,7 +59,7 @@ void lease_adjust_reply(const struct client_session *session, struct reply *repl
   if (!leases_matter(session->process) || is_acquire(session))
     return;
   const struct lease *lease = find(session);
-  if (!lease || lease->program != adapter_program(session->process->adapter, session->index)) {
+  if (!lease || lease->program != program_of(session)) {
     reply->outcome = OUTCOME_INFO;
     reply->answer = (struct answer){.code = ANSWER_OTHER};
   }
@@ -70,7 +76,7 @@ int lease_settle(struct client_session *session, const struct reply *reply, stru
   struct lease *lease = find(session);
   const bool refused = text_equal(reply->answer.value, text_of(LOCK_REFUSED));
   if (is_acquire(session) && reply->outcome == OUTCOME_OK)
-    lease->program = adapter_program(process->adapter, session->index);
+    lease->program = program_of(session);
   else if (is_acquire(session) || reply->outcome == OUTCOME_OK || refused) {
     const struct arguments lapse = lapse_of(lease);
     const int64_t ended = lease->process;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "workloads/cold_lock.h"
 #include "workloads/final/final_read.h"
 #include "workloads/final/plan.h"
 
@@ -57,7 +58,7 @@ void process_session_ended(struct client_process *process) {
     close_soon(process);
   else if (process->load_ended && !process->must_read)
     event_idle();
-  else if (process->must_read && !process->final_read)
+  else if (process->must_read && !process->final_read && !cold_lock_challenge(process))
     final_read_begin(process);
 }
 

@@ -63,6 +63,24 @@ struct client_session {
   } postponed;
 };
 
+/* The state of cold_lock.h */
+struct cold_lock {
+  enum {
+    COLD_LOCK_NONE,
+    COLD_LOCK_ACQUIRING,
+    COLD_LOCK_HELD,
+    COLD_LOCK_CHALLENGING,
+    COLD_LOCK_WAKING, /* The lock was free, and the holder has been sent a call. */
+    COLD_LOCK_DONE
+  } step;
+  struct client_session *holder;
+  struct client_session *busy; /* The session with a call of this test, or NULL */
+  char key[48];
+  size_t tries; /* In the current step */
+  int64_t acquired_ns;
+  uint64_t program; /* Incarnation of the holder's program at that time */
+};
+
 struct session_queue {
   struct client_session *first, *last;
 };
@@ -86,6 +104,7 @@ struct client_process {
   struct session_queue idle, numberless;
 
   int64_t lease_count;
+  struct cold_lock cold_lock;
   struct hash_table torn_files; /* The keys that have had a write of unknown outcome (objects/damage.h) */
   struct adapter *adapter; /* Serves all sessions of a third-party system; NULL for the reference master. */
   struct master_client *control; /* Connection for reserving client numbers. */
@@ -102,6 +121,7 @@ struct client_process {
   int64_t last_ok_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
   struct tally tally; /* Of the load, since the last report. The reference master has none. */
+  bool is_ready;      /* The event "ready" has been printed. */
   bool load_ended;
   bool must_read; /* The final read has been requested. */
   bool stopping;  /* No new operations are started. */
@@ -130,6 +150,9 @@ void process_session_ended(struct client_process *process);
 
 /* Opens the sessions' connections. The sessions have no client numbers yet. */
 int sessions_open(struct client_process *process, struct error *error);
+/* Opens one more session, with a program of its own, at the node with this index. */
+int sessions_add(struct client_process *process, size_t node, struct client_session **added,
+                 struct error *error);
 /* Opens additional sessions until every node has enough with that `final_node` for the final read. */
 int sessions_cover_nodes(struct client_process *process, struct error *error);
 void sessions_close(struct client_process *process);
@@ -164,6 +187,7 @@ void event_counts(struct client_process *process, const char *event);
 void event_final_read(size_t items, size_t unread, size_t node, const char *error);
 /* Has the signature of adapter_options.died. */
 void event_client_exit(void *context, const struct adapter_exit *exit);
+void event_cold_lock(const char *key, int64_t acquired_ns, const char *state);
 void event_duplicate_id(const char *message);
 void event_error(const char *message);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "workloads/cold_lock.h"
 #include "workloads/final/final_read.h"
 #include "workloads/final/plan.h"
 #include "workloads/leases.h"
@@ -148,6 +149,13 @@ static int open_final_session(struct client_process *process, size_t node, struc
   return master_client_open(&process->loop, &client_options, &session->client, error);
 }
 
+int sessions_add(struct client_process *process, size_t node, struct client_session **added,
+                 struct error *error) {
+  assert(process->adapter);
+  *added = &process->sessions[process->session_count];
+  return open_final_session(process, node, error);
+}
+
 int sessions_cover_nodes(struct client_process *process, struct error *error) {
   const size_t wanted = process->options->system ? 1 : FINAL_SESSIONS_PER_NODE;
   int status = 0;
@@ -287,8 +295,7 @@ void sessions_start_due(struct client_process *process) {
 
 static void count(struct client_process *process, enum outcome outcome, int64_t now_ns) {
   if (outcome == OUTCOME_OK) {
-    if (process->ok++ == 0)
-      event_ready();
+    process->ok++;
     process->last_ok_ns = now_ns;
   } else if (outcome == OUTCOME_FAIL) {
     process->fail++;
@@ -368,7 +375,8 @@ static void continue_load(struct client_session *session, const struct reply *re
   read_plan_learn(process->plan, args, reply->outcome, &reply->answer);
   if (!session->repeats) {
     generator_learn(process->generator, session->index, args, reply->outcome, &reply->answer);
-    generator_leave_stuck_set(process->generator, session->index, args, reply->outcome, now_ns);
+    generator_leave_stuck_set(process->generator, session->index, args, reply->outcome, &reply->answer,
+                              now_ns);
     if (process->options->reread_ns > 0 && reading_is_answer(args, reply->outcome, &reply->answer))
       late_reads_offer(process->late_reads, args, now_ns);
   }
@@ -379,6 +387,7 @@ static void continue_load(struct client_session *session, const struct reply *re
   }
   if (session->adapter) /* A client of a third-party system stays connected to one node. */
     session->final_node = reply->node;
+  cold_lock_begin(process, reply);
   if (reply->outcome == OUTCOME_INFO) {
     session_queue_push(&process->numberless, session);
     numbers_provide(process);
@@ -417,8 +426,12 @@ static void complete(struct client_session *session, const struct reply *given) 
     session->process_number = 0;
   if (process->final_read)
     final_read_answered(session, reply);
-  else
+  else if (!cold_lock_answered(session, reply))
     continue_load(session, reply, now_ns);
+  if (!process->is_ready && process->ok > 0 && !cold_lock_is_awaited(process)) {
+    process->is_ready = true;
+    event_ready();
+  }
   process_session_ended(process);
 }
 

@@ -96,10 +96,11 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
                      enum outcome outcome, const struct answer *answer);
 
 /* Moves the client's group to a new working set if at least 8 file system mutations in a row have failed or
- * timed out, over at least 5 s. That happens when the set's directory is lost or broken. Call it after
+ * timed out, over at least 5 s. That happens when the set's directory is lost or broken. Locks move after
+ * 1 s in which all were held, because without leases, those of ended clients stay so. Call it after
  * generator_learn(). */
 void generator_leave_stuck_set(struct generator *generator, size_t client, const struct arguments *arguments,
-                               enum outcome outcome, int64_t now_ns);
+                               enum outcome outcome, const struct answer *answer, int64_t now_ns);
 
 /* Stops generating an operation that the system does not support: a call's function, or a file system
  * operation with at least these options. Does nothing if such an operation has succeeded before. Returns

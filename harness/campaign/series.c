@@ -65,8 +65,10 @@ void series_print_run(struct series *series, int64_t seed, const json_t *result)
   const bool is_brief = series->settings->search_ns > 0 && result_verdict(result) == RUN_VALID;
   json_t *notices = summary_notices(result);
   print_new_notices(series, notices);
-  fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed, run_class_names[result_verdict(result)],
-          shown(is_brief ? result_reason(result).text : document_string(result, "sentence", "")));
+  if (!is_brief || series->settings->verbose)
+    fprintf(series->out, "seed %*" PRId64 "  %-7s  %s\n", width, seed,
+            run_class_names[result_verdict(result)],
+            shown(is_brief ? result_reason(result).text : document_string(result, "sentence", "")));
   print_crashes(series, notices);
   if (json_object_get(result, "teardown_error"))
     fprintf(series->out, "  warning: %s\n", shown(document_string(result, "teardown_error", "")));
@@ -201,7 +203,8 @@ static char *summary_sentence(const struct series *series) {
     bytes_append_format(&text, " %" PRIu64 " not run: %s.", series->total - series->done,
                         series->stop_reason);
   if (series->counts[RUN_VALID] > 0)
-    situations_append_missed(&text, "Not exercised in any run", series->situations);
+    situations_append_missed(&text, "Not exercised in any run", series->situations,
+                             series->settings->verbose);
   return (char *)text.data;
 }
 
@@ -218,7 +221,7 @@ void series_print_details(FILE *out, const json_t *run) {
   const char *directory = document_string(run, "run", "");
   fprintf(out, "\nseed %" PRId64 ": %s\n", document_integer(run, "seed", 0),
           shown_lines(document_string(run, "sentence", "")));
-  result_print_remarks(out, run, IS_UNEXERCISED, "  ");
+  result_print_remarks(out, run, REMARKS_OF_GAPS, "  ");
   if (directory[0] != '\0')
     fprintf(out, "  run      %s\n", shown(directory));
   fprintf(out, "  again    %s\n", document_string(run, "command", ""));
@@ -227,7 +230,7 @@ void series_print_details(FILE *out, const json_t *run) {
 static void print_summary(const struct series *series, const char *sentence) {
   size_t i;
   const json_t *run;
-  if (series->counts[RUN_VALID] > 0)
+  if (series->counts[RUN_VALID] > 0 && series->settings->verbose)
     series_print_situations(series->out, series->situations);
   json_array_foreach(series->runs, i, run) {
     if (result_verdict(run) != RUN_VALID)

@@ -149,8 +149,8 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
   for (size_t i = 0; i < result->warnings.count; i++) {
     const struct warning_kind *kind = &warning_kinds[result->warnings.codes[i]];
     json_array_append_new(warnings, json_string(result->warnings.all[i]));
-    json_array_append_new(details, json_pack("{s:s, s:b, s:s}", "code", kind->code, "weakens", kind->weakens,
-                                             "text", result->warnings.all[i]));
+    json_array_append_new(details, json_pack("{s:s, s:b, s:s}", "code", kind->code, "weakens",
+                                             kind->line != LINE_NOTE, "text", result->warnings.all[i]));
   }
   json_t *unchecked =
       is_split_by_key(history) ? json_pack("[sss]", "revisions", "conditions", "atomicity") : json_array();

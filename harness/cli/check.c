@@ -213,15 +213,24 @@ static void give_up(void) {
   _exit(junit_finish(progress.settings->junit, worse(progress.worst, EXIT_UNKNOWN)));
 }
 
-static void reject_if_weakened(const struct strictness *strict, struct check_result *result) {
-  struct bytes codes = {0}, reason = {0};
-  for (size_t i = 0; result->verdict == VERDICT_VALID && i < result->warnings.count; i++)
-    strict_collect(strict, &warning_kinds[result->warnings.codes[i]], &codes);
-  if (codes.size > 0) {
-    strict_append_reason(&reason, &codes);
+static void reject_gaps(const struct strictness *strict, struct check_result *result) {
+  struct words codes = {0};
+  struct bytes list = {0}, reason = {0};
+  for (size_t i = 0; result->verdict == VERDICT_VALID && i < result->warnings.count; i++) {
+    const struct warning_kind *kind = &warning_kinds[result->warnings.codes[i]];
+    if (strict_kind_of(strict, kind) == LINE_NOTE || words_have(&codes, kind->code))
+      continue;
+    words_add(&codes, "%s", kind->code);
+    bytes_append_format(&list, "%s%s", list.size > 0 ? "," : "", kind->code);
+  }
+  if (list.size > 0) {
+    bytes_append_format(&reason,
+                        "no violation was found, but --strict rejects a weakened pass; --allow %s accepts it",
+                        (const char *)list.data);
     checked_make_vacuous(result, (const char *)reason.data);
   }
-  bytes_free(&codes);
+  words_free(&codes);
+  bytes_free(&list);
   bytes_free(&reason);
 }
 
@@ -236,8 +245,8 @@ static int check_file(const struct check_settings *settings, const char *path,
   assert(status != 0 || checked.history);
   const bool has_no_violation = status == 0 && checked.result.verdict == VERDICT_VALID;
   if (status == 0) {
-    situations_judge_recorded(&checked);
-    reject_if_weakened(&settings->strict, &checked.result);
+    situations_judge_recorded(&checked, &settings->strict);
+    reject_gaps(&settings->strict, &checked.result);
   }
   int exit_code = verdict_exit_code(checked.result.verdict);
   if (checked.history)
@@ -283,7 +292,7 @@ static int check_usage(const struct check_settings *settings, int count, struct 
                      "no history given: assay check FILE…, or name runs (latest, TEST/TIME)");
   if (count > 1 && (settings->certificate || settings->counterexample))
     return error_set(error, ERR_BAD_INPUT, "--certificate and --counterexample need a single history");
-  return strict_check_flags(&settings->strict, error);
+  return situations_check_allowed(&settings->strict, &(struct words){0}, error);
 }
 
 /* Checks the histories that the command line names. Returns the exit code. */

@@ -1,26 +1,20 @@
 /* doctor.c: `assay doctor`, which shows the faults that this machine and user can inject, and how to enable
- * the others.
- *
- * The probe sets up a cluster for every fault with the code that a run uses, starts no node, and asks the
- * nemesis what it would skip. With the netns provider this happens in a sandbox, on the sandbox's own tmpfs.
- * With the host provider it happens in a temporary directory. */
+ * the others. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/manual/manual.h"
 #include "harness/cluster/nemesis/availability.h"
-#include "harness/cluster/owner.h"
+#include "harness/cluster/nemesis/survey.h"
 #include "harness/cluster/reference/zookeeper.h"
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
 #include "harness/common/program.h"
 
 #define EVERY_FAULT "all,zookeeper,store"
-#define SANDBOX_DIRECTORY "/run/assay-doctor"
 #define NEEDS_NAMESPACES "needs namespaces"
 
 #define DEVICE_FLAGS "--device /dev/fuse --device /dev/net/tun"
@@ -29,16 +23,6 @@
 #define CONTAINER_FLAGS_USER                                                                                 \
   "--security-opt seccomp=unconfined --security-opt apparmor=unconfined "                                    \
   "--security-opt systempaths=unconfined " DEVICE_FLAGS
-
-/* The capabilities that depend on the machine, under the names that the report uses. */
-static const struct {
-  const char *name;
-  enum capability capability;
-  bool needs_namespaces;
-} machine_capabilities[] = {{"nftables", CAN_FILTER, true},
-                            {"netem-or-tun", CAN_SHAPE, true},
-                            {"fuse", CAN_DISK, true},
-                            {"clock-shim", CAN_CLOCK, false}};
 
 struct doctor {
   struct cluster_settings cluster;
@@ -49,90 +33,10 @@ struct doctor {
 
 /* ---- The probe ---- */
 
-struct probe {
-  const struct cluster_settings *settings;
-  const char *directory;
-  int output; /* a file that receives the result */
-};
-
-/* Runs the probe in a separate process. Writes the unavailable items as {"faults": {FAULT: reason},
- * "machine": {NAME: reason}, "link"}, or {"error"} if the cluster cannot be set up. */
-static int probe_main(void *context) {
-  const struct probe *probe = context;
-  struct cluster_settings settings = *probe->settings;
-  struct system_description system = *settings.system;
-  system.room = 0; /* no node will store anything */
-  settings.system = &system;
-  const struct owner_options options = {
-      .cluster = &settings, .directory = probe->directory, .nemesis = {.families = EVERY_FAULT}};
-  struct cluster *cluster = NULL;
-  struct error error = {0};
-  uv_loop_t loop;
-  uv_loop_init(&loop);
-  json_t *result = json_object();
-  if (owner_prepare(&loop, &options, &cluster, &error) == 0) {
-    json_t *machine = json_object();
-    for (size_t i = 0; i < ARRAY_SIZE(machine_capabilities); i++) {
-      const char *reason = cluster_lacks(cluster, machine_capabilities[i].capability);
-      if (reason)
-        json_object_set_new(machine, machine_capabilities[i].name, document_text(reason));
-    }
-    if (cluster_lacks_clock_tracer(cluster))
-      json_object_set_new(machine, "clock-tracer", document_text(cluster_lacks_clock_tracer(cluster)));
-    json_object_set_new(result, "machine", machine);
-    json_object_set_new(result, "faults", availability_survey(cluster));
-    json_object_set_new(result, "link", json_pack("s?", cluster_link_kind(cluster)));
-  } else {
-    json_object_set_new(result, "error", document_text(error.message));
-  }
-  cluster_free(cluster);
-  uv_run(&loop, UV_RUN_NOWAIT);
-  uv_loop_close(&loop);
-  const int status = json_dumpfd(result, probe->output, JSON_COMPACT);
-  json_decref(result);
-  return status == 0 ? 0 : EXIT_HARNESS;
-}
-
-static int probe_on_host(struct probe *probe, int *exit_code, struct error *error) {
-  const char *parent = getenv("TMPDIR");
-  char *directory = path_join(parent && parent[0] ? parent : "/tmp", "assay-doctor-XXXXXX");
-  int status;
-  if (mkdtemp(directory)) {
-    probe->directory = directory;
-    status = sandbox_run_unisolated(probe_main, probe, exit_code, error);
-    directory_remove(directory, NULL);
-  } else {
-    status =
-        error_set_errno(error, ERR_IO, "cannot create %s (set TMPDIR to a writable directory)", directory);
-  }
-  free(directory);
-  return status;
-}
-
-/* Returns what probe_main() wrote, or NULL with an error. */
-static json_t *run_probe(const struct cluster_settings *settings, struct error *error) {
-  struct probe probe = {settings, SANDBOX_DIRECTORY, memfd_create("assay-doctor", MFD_CLOEXEC)};
-  if (probe.output < 0) {
-    error_set_errno(error, ERR_IO, "cannot create a file for the result of the probe");
-    return NULL;
-  }
-  int exit_code = 0;
-  const int status = settings->provider == PROVIDER_NETNS
-                         ? sandbox_run(probe_main, &probe, NULL, &exit_code, error)
-                         : probe_on_host(&probe, &exit_code, error);
-  json_t *result = NULL;
-  if (status == 0 && lseek(probe.output, 0, SEEK_SET) == 0)
-    result = json_loadfd(probe.output, 0, NULL);
-  if (status == 0 && !result)
-    error_set(error, ERR_IO, "the probe exited with status %d and no result", exit_code);
-  close(probe.output);
-  return result;
-}
-
 /* Runs another probe with `settings` and copies the member "machine" of its result to `probed`. Returns false
  * if that probe fails. */
 static bool probe_machine(const struct cluster_settings *settings, json_t *probed) {
-  json_t *other = run_probe(settings, NULL), *machine = json_object_get(other, "machine");
+  json_t *other = survey_machine(settings, EVERY_FAULT, NULL), *machine = json_object_get(other, "machine");
   const bool found = machine != NULL;
   if (found)
     json_object_set(probed, "machine", machine);
@@ -181,7 +85,7 @@ static json_t *requirements_json(const struct cluster_settings *settings, const 
   char master[4096];
   const bool namespaces = settings->provider == PROVIDER_NETNS || sandbox_supported(&error) == 0;
   json_array_append_new(items, item_json("namespaces", namespaces ? NULL : error.message));
-  for (size_t i = 0; i < ARRAY_SIZE(machine_capabilities); i++) {
+  for (size_t i = 0; i < MACHINE_CAPABILITIES; i++) {
     const char *name = machine_capabilities[i].name;
     const char *reason = machine_reason(probed, name);
     if (!namespaces && machine_capabilities[i].needs_namespaces)
@@ -399,7 +303,7 @@ static int check_settings(struct doctor *doctor, char **names, int count, struct
 /* Runs the probe and prints the report. Returns 0, EXIT_UNKNOWN if a requested fault is unavailable, or
  * ERR_IO if the probe fails. */
 static int examine(const struct doctor *doctor, struct error *error) {
-  json_t *probed = run_probe(&doctor->cluster, error);
+  json_t *probed = survey_machine(&doctor->cluster, EVERY_FAULT, error);
   if (!probed)
     return ERR_IO;
   if (json_object_get(probed, "error"))

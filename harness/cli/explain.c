@@ -170,7 +170,7 @@ static int explain(void *context, struct error *error) {
   history_flags_free(&settings->check.history);
   if (exit_code != 0)
     return exit_code;
-  situations_judge_recorded(&checked);
+  situations_judge_recorded(&checked, &(struct strictness){0});
   if (settings->json || checked.result.verdict == VERDICT_INVALID) {
     struct surroundings around;
     surroundings_read(checked.path, &around);

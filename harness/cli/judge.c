@@ -2,8 +2,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "harness/campaign/search/rotation.h"
 #include "harness/common/help_texts.h"
 #include "harness/judge/evidence.h"
+#include "harness/judge/situations/situations.h"
 #include "harness/report/summary.h"
 #include "harness/run/analysis.h"
 #include "harness/store/privacy/masking.h"
@@ -12,10 +14,23 @@
 struct judge_settings {
   const char *store, *run;
   int64_t time_budget_ns, memory_budget;
+  struct flag_list allowed;
   bool json, verbose;
 };
 
-/* A stored verdict is a record, so only a run without one gets the new result. */
+static int add_allowed(const struct flag_list *allowed, struct settings *settings, struct error *error) {
+  struct flag_list *own = &settings->strict.allowed;
+  if (allowed->count == 0)
+    return 0;
+  struct words shapes = rotation_shape_names(settings);
+  const int status = situations_check_allowed(&(struct strictness){.allowed = *allowed}, &shapes, error);
+  words_free(&shapes);
+  for (size_t i = 0; i < allowed->count && own->count < FLAG_LIST_MAX; i++)
+    own->items[own->count++] = allowed->items[i];
+  return status ?: settings_resolve_names(settings, error);
+}
+
+/* A stored verdict is a record of the run's own flags, so only a run without one gets the new result. */
 static int judge_loaded(const struct judge_settings *settings, struct stored_run *stored,
                         struct error *error) {
   const struct run_evidence *evidence = &stored->evidence;
@@ -26,13 +41,15 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
     return error_set(error, ERR_IO, "%s is still running: wait until it ends", evidence->run);
   stored->settings.time_budget_ns = settings->time_budget_ns ?: stored->settings.time_budget_ns;
   stored->settings.memory_budget = settings->memory_budget ?: stored->settings.memory_budget;
+  if (add_allowed(&settings->allowed, &stored->settings, error) != 0)
+    return ERR_BAD_INPUT;
   const bool can_store = !evidence->lacking && access(evidence->run, W_OK) == 0;
   if (is_open && !can_store)
     fprintf(stderr, "assay judge: warning: the result is not stored, because the run is %s\n",
             evidence->lacking ? "from an older version" : "read-only");
   if (masking_adopt(evidence->run, error) != 0)
     return ERR_IO;
-  json_t *result = analyse(evidence, is_open && can_store);
+  json_t *result = analyse(evidence, is_open && can_store && settings->allowed.count == 0);
   const int exit_code = verdict_result_exit_code(result);
   if (!is_open && result_verdict(result) != before)
     fprintf(stderr, "assay judge: warning: the stored verdict is %s, and stays so\n",
@@ -61,7 +78,9 @@ int judge_command(int argc, char **argv) {
        "time limit for the checker (default: the run's)", 1e6, 86400e9},
       {"memory-budget", FLAG_SIZE, &settings.memory_budget, "SIZE",
        "memory limit for the checker (default: the run's)", 1 << 20, 1e15},
-      {"verbose", FLAG_BOOL, &settings.verbose, NULL, "print the tables even if the run passes", 0, 0},
+      {"verbose", FLAG_BOOL, &settings.verbose, NULL, "print the tables and all advice, even after a pass", 0,
+       0},
+      ALLOW_FLAG(&settings.allowed),
       RUNS_FLAG(&settings.store),
       JSON_FLAG(&settings.json),
   };

@@ -33,7 +33,7 @@ static int report_file(struct report_settings *settings, const char *found, stru
   int exit_code =
       checked_open("assay report", settings->store, settings->of, &settings->check, &checked, error);
   if (exit_code == 0)
-    situations_judge_recorded(&checked);
+    situations_judge_recorded(&checked, &(struct strictness){0});
   if (checked.is_unread) /* An empty page must not replace an earlier one. */
     exit_code = error_set(error, ERR_BUDGET, "%s", checked.result.explanation);
   else if (exit_code == 0)

@@ -72,7 +72,7 @@ static int parse_flags(struct settings *s, int argc, char **argv) {
   flags[count++] = FLAG("continue", FLAG_STRING, &s->earlier, "FILE",
                         "search first where the search with this summary has not", 0, 0);
   flags[count++] = FLAG("verbose", FLAG_BOOL, &s->verbose, NULL,
-                        "print the tables even if a run passes, or a search has a new finding", 0, 0);
+                        "print the tables and all advice, even after a pass", 0, 0);
   flags[count++] = JUNIT_FLAG(&junit_path);
   const struct flag_set set = {
       .program = "assay run",
@@ -285,7 +285,52 @@ static int check_jobs(struct settings *s, struct error *error) {
   return s->jobs == 1 ? 0 : jobs_check_isolation(s, error);
 }
 
+/* Adds the value of a description's key to a flag. A replay has it there already. */
+static void add_key(const char *value, struct flag_list *list) {
+  for (size_t i = 0; value && i < list->count; i++)
+    if (strcmp(list->items[i], value) == 0)
+      return;
+  if (value && list->count < FLAG_LIST_MAX)
+    list->items[list->count++] = value;
+}
+
+static void add_described_demands(struct settings *s) {
+  struct words required = words_of_lists(s->required.items);
+  add_key(s->cluster.system->allow, &s->strict.allowed);
+  if (!words_have(&required, REQUIRE_NONE))
+    add_key(s->cluster.system->require, &s->required);
+  words_free(&required);
+}
+
+/* Checks the keys first, so that an error can name their line. */
+static int check_demands(const struct settings *s, struct error *error) {
+  const struct system_description *system = s->cluster.system;
+  if (s->required.count == 0 && s->strict.allowed.count == 0)
+    return 0;
+  struct words shapes = rotation_shape_names(s);
+  struct settings keys = *s;
+  keys.strict.allowed = keys.required = (struct flag_list){0};
+  add_key(system->allow, &keys.strict.allowed);
+  if (s->required.count > 0 && s->required.items[s->required.count - 1] == system->require)
+    add_key(system->require, &keys.required);
+  struct error why = {0};
+  int status;
+  if (situations_check_allowed(&keys.strict, &shapes, &why) != 0)
+    status = error_set(error, ERR_BAD_INPUT, "%s/system:%d: %s", system->directory, system->allow_line,
+                       why.message + strlen("--"));
+  else if (situations_check_required(&keys, &shapes, &why) != 0)
+    status =
+        error_set(error, ERR_BAD_INPUT, "%s/system:%d: %s (--require " REQUIRE_NONE " ignores this line)",
+                  system->directory, system->require_line, why.message + strlen("--"));
+  else
+    status =
+        situations_check_allowed(&s->strict, &shapes, error) ?: situations_check_required(s, &shapes, error);
+  words_free(&shapes);
+  return status;
+}
+
 static int check(struct settings *s, struct error *error) {
+  add_described_demands(s);
   int status = s->cluster.system->ours ? 0 : check_system(s, error);
   if (status == 0 && settings_writes_data(s))
     status = check_data_workload(s, error);
@@ -322,14 +367,7 @@ static int check(struct settings *s, struct error *error) {
   if (s->seed < 0)
     s->seed = (int64_t)(random_seed_from_system() & ((1 << 30) - 1));
   s->cluster_id = (int64_t)(random_seed_from_system() >> 12);
-  if (strict_check_flags(&s->strict, error) != 0)
-    return ERR_BAD_INPUT;
-  if (s->required.count == 0)
-    return 0;
-  struct words shapes = rotation_shape_names(s);
-  status = situations_check_required(s, &shapes, error);
-  words_free(&shapes);
-  return status;
+  return check_demands(s, error);
 }
 
 /* Sets the durations that the command line left at 0. Emulated machines need longer timeouts. */
@@ -371,7 +409,8 @@ static void warn_of_unused_flags(const struct settings *s, struct settings *give
       {is_running, " pcap link ", "Assay creates no network for a system that already runs"},
       {!is_running && !s->cluster.system->reports_primary, " until-failover ",
        "the description lacks `questions primary`; use --fault-duration"},
-      {is_running, " old vagrant-directory crashes availability-transfer follow-up until-failover ",
+      {is_running,
+       " old vagrant-directory crashes availability-transfer follow-up until-failover hold-isolated ",
        "Assay does not control the nodes of a system that already runs"},
       {is_running &&
            (!has_commands(s) || (strcmp(s->nemesis, "none") == 0 && !s->schedule && s->paces.count == 0)),

@@ -71,7 +71,8 @@ static int print_values(void *context, struct error *error) {
   print_and_free("consistency", &values.levels);
   print_and_free("require", &values.situations);
   struct words codes = {0};
-  strict_list_codes(&codes);
+  strict_list_names(&codes);
+  situations_add_gap_names(&codes);
   print_and_free("allow", &codes);
   print_and_free("leave-out", &values.omissions);
   return 0;

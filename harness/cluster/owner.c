@@ -105,6 +105,14 @@ void owner_start_faults(struct owner *owner) {
   nemesis_start(owner->nemesis);
 }
 
+void owner_finish_faults(struct owner *owner) {
+  nemesis_finish(owner->nemesis);
+}
+
+void owner_report_traffic(struct owner *owner) {
+  nemesis_report_traffic(owner->nemesis);
+}
+
 void owner_note_operations(struct owner *owner, uint64_t operations) {
   nemesis_note_operations(owner->nemesis, operations);
 }
@@ -221,6 +229,7 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
       .variables = (const char *const *)variables.items,
       .old = (const char *const *)old.items,
       .hosts = host_flags_hosts(&settings->hosts),
+      .counts_traffic = options->counts_traffic,
       .keep = options->keep,
       .inject = options->inject,
       .heal = options->heal,

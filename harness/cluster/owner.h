@@ -40,9 +40,10 @@ struct owner_options {
   const char *inject, *heal; /* the commands of the fault `command`; NULL for none */
   uint64_t cluster_id;
   const struct flag_list *mount_roots; /* mount roots of the workers; NULL if none */
-  bool node_workers; /* run a worker on each node; the "cluster" event has its address as "worker" */
-  bool poison;       /* reference masters overwrite the memory that they free, unless MALLOC_CONF is set */
-  bool keep;         /* keep the data on remote hosts for a later start */
+  bool node_workers;   /* run a worker on each node; the "cluster" event has its address as "worker" */
+  bool poison;         /* reference masters overwrite the memory that they free, unless MALLOC_CONF is set */
+  bool counts_traffic; /* see nemesis_report_traffic() */
+  bool keep;           /* keep the data on remote hosts for a later start */
   struct nemesis_options nemesis; /* which faults to inject, and when */
   /* List of the faults that may be injected by hand through `directory` (control.h). NULL disables manual
    * faults. */
@@ -71,6 +72,9 @@ int owner_start(uv_loop_t *loop, const struct owner_options *options, struct own
                 struct error *error);
 
 void owner_start_faults(struct owner *owner);
+/* See nemesis_finish() and nemesis_report_traffic(). */
+void owner_finish_faults(struct owner *owner);
+void owner_report_traffic(struct owner *owner);
 /* Heals all faults and restarts stopped nodes. Later calls do nothing. */
 void owner_heal(struct owner *owner);
 void owner_compare(struct owner *owner);

@@ -22,13 +22,17 @@ static void read_first_line(int file, char line[LINE_SIZE]) {
 }
 
 /* A server that does not know its flag may start instead, so the whole process group is killed. */
-static int ask(const struct system_description *system, int output, int errors, struct error *error) {
+static int ask(const struct system_description *system, const char *const *variables, int output, int errors,
+               struct error *error) {
   struct words words = {0};
-  if (system->addresses.count > 0)
+  if (system->addresses.count > 0) {
     words = system_client_command(system, system->version, (const char *const *)system->addresses.items,
                                   system->addresses.count, 0);
-  else
+  } else {
+    words_add(&words, "/usr/bin/env");
+    words_add_all(&words, variables);
     words_add_all(&words, (const char *const[]){"/bin/sh", "-c", system->version, NULL});
+  }
   const struct spawn_options options = {words.items, .directory = system->directory,
                                         .streams = {SPAWN_DEV_NULL, output, errors}, .group = SPAWN_NEW_GROUP,
                                         .closes_others = true};
@@ -47,14 +51,15 @@ static int ask(const struct system_description *system, int output, int errors, 
   return wait_status == 0 ? 0 : error_set(error, ERR_IO, "%s", how);
 }
 
-static char *printed_version(const struct cluster_settings *settings, const char *program) {
+static char *printed_version(const struct cluster_settings *settings, bool is_old, const char *program) {
   const struct system_description *system = settings->system;
   if (!system->version || settings->provider == PROVIDER_SSH)
     return NULL;
   const int output = memfd_create("version", MFD_CLOEXEC), errors = memfd_create("errors", MFD_CLOEXEC);
   struct error error = {0};
   char line[LINE_SIZE], complaint[LINE_SIZE];
-  const int status = ask(system, output, errors, &error);
+  const int status =
+      ask(system, is_old ? settings->old.items : (const char *const[]){NULL}, output, errors, &error);
   read_first_line(output, line);
   read_first_line(errors, complaint);
   close(output);
@@ -81,11 +86,20 @@ static void append_digests(struct bytes *version, const struct system_descriptio
 
 char *system_version(const struct cluster_settings *settings, const char *program) {
   struct bytes version = {0};
-  char *printed = printed_version(settings, program);
+  char *printed = printed_version(settings, false, program);
   if (printed)
     bytes_append_format(&version, "%s", printed);
   free(printed);
   append_digests(&version, settings->system, false);
   append_digests(&version, settings->system, true);
   return (char *)version.data;
+}
+
+bool system_has_two_versions(const struct cluster_settings *settings, const char *program) {
+  char *old = settings->old.count > 0 ? printed_version(settings, true, program) : NULL;
+  char *current = old ? printed_version(settings, false, program) : NULL;
+  const bool differs = current && strcmp(old, current) != 0;
+  free(old);
+  free(current);
+  return differs;
 }

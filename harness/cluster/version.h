@@ -9,4 +9,7 @@
  * if the command fails. */
 char *system_version(const struct cluster_settings *settings, const char *program);
 
+/* Returns true if the key `version` prints something else with the variables of --old. */
+bool system_has_two_versions(const struct cluster_settings *settings, const char *program);
+
 #endif

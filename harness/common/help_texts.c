@@ -107,7 +107,7 @@ const struct main_flag check_main_flags[] = {
     {"model", "register, key-value, set, queue, list-append, …"},
     {"consistency", "linearizable, sequential, snapshot-isolation, …"},
     {"initial", "the value of each object before the first write"},
-    {"strict", "exit with 2 if a warning weakens a pass"},
+    {"strict", "exit with 2 if a part of the results was not checked"},
     {"all", "list each kind of anomaly, not only the first"},
     {"counterexample", "if invalid, write the few operations that show it"},
     {"time-budget", "give up after this time (default 60s)"},
@@ -122,7 +122,7 @@ const struct flag_group run_flag_groups[] = {
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults",
-     "nemesis schedule inject heal fault-interval fault-duration fault-every follow-up until-failover"},
+     "nemesis schedule inject heal fault-interval fault-duration fault-every follow-up until-failover hold-isolated"},
     {"the verdict",
      "consistency settle final live-within crashes floor require strict allow availability availability-response availability-transfer "
      "availability-errors online stop-at-first time-budget memory-budget"},

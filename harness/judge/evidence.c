@@ -69,6 +69,7 @@ void evidence_write(const struct run_evidence *evidence) {
   if (outcome->least_free_bytes < SPACE_LOW_BYTES)
     document_set(document, "least_free_bytes", outcome->least_free_bytes);
   json_object_set_new(document, "out_of_space", json_boolean(outcome->out_of_space));
+  json_object_set_new(document, "has_two_versions", json_boolean(outcome->has_two_versions));
   struct error error = {0};
   if (document_write_in(evidence->run, STORE_EVIDENCE, document, &error) != 0)
     log_warn("%s", error.message);
@@ -139,6 +140,7 @@ static void take_document(struct stored_run *stored) {
     stored->system.traits = system_own()->traits;
   outcome->least_free_bytes = (uint64_t)document_integer(document, "least_free_bytes", -1);
   outcome->out_of_space = document_boolean(document, "out_of_space", false);
+  outcome->has_two_versions = document_boolean(document, "has_two_versions", false);
   outcome->ending = document_boolean(document, "finished", false) ? RUNNER_FINISHED : RUNNER_RUNNING;
   if (snprintf(outcome->message, sizeof outcome->message, "%s", document_string(document, "error", "")) > 0)
     outcome->ending = RUNNER_FAILED;

@@ -13,7 +13,7 @@
 #define CRASHES_SHOWN_MAX 50
 
 void findings_append_remarks(struct bytes *page, const json_t *result) {
-  char *lines = result_remarks(result, IS_HELD, "");
+  char *lines = result_remarks(result, REMARKS_ALL, "");
   if (lines[0] != '\0')
     html_element(page, "p", "id=\"findings\"", lines);
   free(lines);

@@ -371,7 +371,7 @@ void summary_print(FILE *out, const json_t *result, bool is_verbose) {
   print_places(out, result);
   const char *start = colour(out, result);
   fputc('\n', out);
-  result_print_remarks(out, result, IS_HELD, "");
+  result_print_remarks(out, result, is_verbose ? REMARKS_ALL : REMARKS_WITH_CODES, "");
   fprintf(out, "%s%s%s\n", start, shown_lines(document_string(result, "sentence", "")),
           start[0] ? "\033[0m" : "");
   fflush(out);
@@ -409,7 +409,7 @@ void summary_add_to_junit(const struct settings *settings, const json_t *result,
   size_t size;
   FILE *out = open_memstream(&details, &size);
   if (out) {
-    result_print_remarks(out, result, IS_HELD, "");
+    result_print_remarks(out, result, REMARKS_ALL, "");
     print_counterexample(out, result);
     print_tables(out, result);
     print_check(out, result);

@@ -241,6 +241,7 @@ static int run(const struct settings *settings, const struct guard *guard, json_
     return error_set_errno(error, ERR_NO_MEMORY, "cannot map memory to share with the run");
   snprintf(outcome->mount_warning, sizeof outcome->mount_warning, "%s", guard->warning);
   outcome->least_free_bytes = UINT64_MAX;
+  outcome->has_two_versions = system_has_two_versions(&settings->cluster, "assay run");
   outcome->has_session_token = *(getenv("AWS_SESSION_TOKEN") ?: "") != '\0';
   const struct run_evidence recorded = {
       .settings = settings, .run = *directory, .command = command, .outcome = outcome};

@@ -109,6 +109,12 @@ struct cluster_settings {
            "hold each random fault on the primary until another node takes over, for at most this long",     \
            1e6, 86400e9)
 
+#define HOLD_ISOLATED_FLAG(limit_ns)                                                                                                                                              \
+  FLAG(                                                                                                                                                                           \
+      "hold-isolated", FLAG_DURATION, limit_ns, "TIME",                                                                                                                           \
+      "if a node acknowledges writes while it is cut off, hold that partition until a failover, for at most this long (default in a run: 60s, unless --fault-duration is given)", \
+      1e6, 86400e9)
+
 #define PLACE_FLAGS(places, synced_start)                                                                    \
   FLAG(                                                                                                      \
       "places", FLAG_STRING, places, "FILE",                                                                 \

@@ -5,6 +5,7 @@
 
 #include "harness/settings/mounts.h"
 #include "harness/settings/target.h"
+#include "nemesis/schedule/failover.h"
 #include "workloads/workloads.h"
 
 /* Default numbers of clients and client processes. SYSTEM_CLIENTS applies to systems that need one process
@@ -112,6 +113,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       COMMAND_FLAGS(&s->inject, &s->heal),
       PACE_FLAGS(&s->paces, &s->fault_interval_ns, &s->fault_duration_ns),
       SEQUEL_FLAGS(&s->follow_ups, &s->until_failover_ns),
+      HOLD_ISOLATED_FLAG(&s->hold_isolated_ns),
       PLACE_FLAGS(&s->places, &s->synced_start),
       {"seed", FLAG_INT, &s->seed, "N", "seed for the workload and the faults (default: random)", 0,
        (double)SEED_LIMIT},
@@ -167,7 +169,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"floor", FLAG_INT, &s->floor, "N",
        "minimum number of ok operations for a pass; half must be writes (default 100)", 0, 1e15},
       {"require", FLAG_LIST, &s->required, "NAMES",
-       "comma-separated situations without which the run is vacuous, as in failover, or all (docs/reference/situations.md)",
+       "comma-separated situations whose absence is a gap, as in failover, or all (docs/reference/situations.md)",
        0, 0},
       STRICT_FLAGS(&s->strict),
       {"online", FLAG_BOOL, &s->online, NULL,
@@ -280,6 +282,10 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
                                       [CRASHES_FAIL] = "fail",
                                       [CRASHES_IGNORE] = "ignore"};
   s->crashes = s->cluster.system->traits.exits_cleanly ? CRASHES_FAIL : CRASHES_PANIC;
+  if (strict_allows(&s->strict, ALLOW_PANIC))
+    s->crashes = CRASHES_WITHOUT_FAULT;
+  if (strict_allows(&s->strict, ALLOW_CRASH))
+    s->crashes = CRASHES_IGNORE;
   if (!s->crashes_name)
     return 0;
   for (s->crashes = CRASHES_WITHOUT_FAULT; s->crashes <= CRASHES_IGNORE; s->crashes++)
@@ -298,6 +304,18 @@ struct consistency settings_level_of(const struct settings *settings, const char
   if (family == TRANSACTION_FAMILY && !consistency_is_weak(level))
     return consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
   return family == LOG_FAMILY ? (struct consistency){.level = CONSISTENCY_LOG} : level;
+}
+
+int64_t settings_hold_isolated_ns(const struct settings *settings) {
+  const struct system_description *system = settings->cluster.system;
+  if (settings->hold_isolated_ns != 0)
+    return settings->hold_isolated_ns;
+  /* A mount acknowledges writes from its cache, and loses its locks in a long partition. */
+  if (strict_allows(&settings->strict, "isolated-writes") || system->has_mounts)
+    return 0;
+  if (settings->until_failover_ns != 0)
+    return settings->until_failover_ns;
+  return settings->fault_duration_given ? 0 : system_scale_ns(system, FAILOVER_WAIT_MAX_NS);
 }
 
 int64_t settings_settle_ns(const struct settings *settings) {

@@ -25,6 +25,7 @@ enum availability_mode { AVAILABILITY_OFF, AVAILABILITY_REPORT, AVAILABILITY_REQ
 enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_PANIC, CRASHES_FAIL, CRASHES_IGNORE };
 
 #define FLOOR_DEFAULT 100
+#define REQUIRE_NONE "none" /* In --require, it drops the description's key of that name. */
 
 struct settings {
   const char *name;                    /* name of the test, which is also its directory in the store */
@@ -48,6 +49,7 @@ struct settings {
   bool fault_duration_given;                    /* --fault-duration was on the command line */
   const char *follow_ups;                       /* value of --follow-up; NULL if none */
   int64_t until_failover_ns;                    /* 0 if not given */
+  int64_t hold_isolated_ns;                     /* 0 if not given; see settings_hold_isolated_ns() */
   int64_t seed;                                 /* -1 if not given */
   int64_t clients;                              /* total number of logical clients in all processes */
   int64_t client_processes;
@@ -145,6 +147,10 @@ const char *settings_recorded_workload(const struct settings *settings);
  * number. */
 #define SETTINGS_FLAGS_MAX 76
 size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_MAX]);
+
+/* Returns how long a partition may wait for a failover once a node that it has cut off acknowledges a write.
+ * Returns 0 if it must not. */
+int64_t settings_hold_isolated_ns(const struct settings *settings);
 
 /* Returns how long the clients are idle before the final read. */
 int64_t settings_settle_ns(const struct settings *settings);

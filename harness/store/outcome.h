@@ -20,6 +20,7 @@ struct runner_outcome {
   bool refused;              /* no node was started, because a required fault cannot be injected */
   bool interrupted;          /* the user interrupted the run; a second interrupt kills it */
   bool has_session_token;    /* the credentials for S3 can expire */
+  bool has_two_versions;     /* the key `version` printed something else under --old */
   bool had_outage;           /* a node crashed, or the system did not recover */
   bool had_space_fault;      /* a fault may have caused ENOSPC or EDQUOT */
   bool out_of_space;         /* the test machine's own disk was full */

@@ -72,8 +72,9 @@ static json_t *entry_of(const struct timeline *timeline, const struct timeline_f
     document_set(entry, "for_ms", (ended_ns - held_ns) / NS_PER_MS);
   if (fault->work_began_ns != 0 && ended_ns != 0)
     document_set(entry, "_heal_ms", (fault->healed_ns - ended_ns) / NS_PER_MS);
-  /* The nemesis makes up for the steps of an upgrade that the load leaves no time for. */
-  if (fault->skipped || fault->optional || strcmp(fault->name, UPGRADE) == 0)
+  /* The nemesis makes up for the steps of an upgrade that the load leaves no time for. A fault without effect
+   * need not have one in a replay. */
+  if (fault->skipped || fault->idle || fault->optional || strcmp(fault->name, UPGRADE) == 0)
     json_object_set_new(entry, "optional", json_true());
   const json_t *seen = json_object_get(fault->event, "seen");
   set_election_trigger(entry, seen);

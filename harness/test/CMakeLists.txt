@@ -17,7 +17,8 @@ assay_test(harness-replay ../campaign/replay/test/class_test.c ../campaign/repla
 assay_test(harness-search ../campaign/search/test/findings_test.c ../campaign/search/test/strategy_test.c
   ../campaign/jobs/test/capacity_test.c LINK harness-test)
 assay_test(harness-system-copy ../store/test/copy_test.c LINK harness-test)
-assay_test(harness-recovery ../run/runner/test/recovery_test.c ../run/runner/test/service_test.c LINK harness-test)
+assay_test(harness-recovery ../run/runner/test/recovery_test.c ../run/runner/test/rejoin_test.c
+  ../run/runner/test/service_test.c LINK harness-test)
 assay_test(harness-losses losses_test.c LINK harness-test assay-check-oracle)
 foreach(name query site)
   assay_test(harness-serve-${name} serve/${name}_test.c LINK harness-test)

@@ -236,7 +236,7 @@ Test(report, findings_of_the_result_are_shown_as_text) {
       "\"evidence\":{\"checked\":1234,\"faults_on_leader\":null},\"final_read\":{\"lost\":7}}");
   char *page = render(NULL);
   static const char *const texts[] = {"Not linearizable.</h1>",
-                                      "Caveat: stale &lt;read&gt;",
+                                      "Note: stale &lt;read&gt;",
                                       "1.500 s</td><td class=\"text\">&lt;signal&gt;",
                                       "&lt;panic&gt;",
                                       "checked</td><td>1 234<",

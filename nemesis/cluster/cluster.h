@@ -52,6 +52,7 @@ struct provider_functions {
   /* Links. These functions are NULL if the provider does not support them. */
   int (*set_links)(struct cluster *cluster, const bool *hears, struct error *error);
   int (*count_rules)(struct cluster *cluster, size_t *rules, uint64_t *dropped, struct error *error);
+  bool (*count_traffic)(struct cluster *cluster, uint64_t *bytes);
   const char *(*link_kind)(const struct cluster *cluster);
   int (*shape_links)(struct cluster *cluster, const struct link_shape *shape, const bool *shaped,
                      struct error *error);

@@ -20,6 +20,7 @@
 #include "base/process/reap.h"
 
 #define TABLE "assay"
+#define COUNTING_TABLE "assay_peers"
 #define TIMEOUT_MS 10000
 
 struct firewall_worker {
@@ -127,6 +128,16 @@ static bool parse_rule(json_t *rule, const char **host, int *port, uint64_t *pac
   return (*host || *port) && drops;
 }
 
+static uint64_t counted_bytes(json_t *rule) {
+  json_t *item;
+  size_t i;
+  uint64_t bytes = 0;
+  json_array_foreach(json_object_get(rule, "expr"), i, item) {
+    bytes += (uint64_t)json_integer_value(json_object_get(json_object_get(item, "counter"), "bytes"));
+  }
+  return bytes;
+}
+
 static size_t count_rules(const struct firewall_job *job) {
   return job->dropped_count + (job->dropped_port != 0);
 }
@@ -142,6 +153,8 @@ static int parse_listing(const char *listing, struct firewall_job *job, bool com
     json_t *rule = json_object_get(item, "rule"), *table = json_object_get(item, "table");
     if (table)
       table_found = table_found || strcmp(json_string_value(json_object_get(table, "name")), TABLE) == 0;
+    if (rule && strcmp(json_string_value(json_object_get(rule, "table")), COUNTING_TABLE) == 0)
+      job->bytes_received += counted_bytes(rule);
     if (!rule || strcmp(json_string_value(json_object_get(rule, "table")), TABLE) != 0)
       continue;
     const char *host;
@@ -193,17 +206,20 @@ static void write_commands(const struct firewall_job *job, struct bytes *command
   }
 }
 
-static int run(struct firewall_job *jobs, size_t count, bool replace, struct error *error) {
+/* Without `replace`, runs the `common` commands, if there are any, in each namespace. */
+static int run(struct firewall_job *jobs, size_t count, bool replace, const char *common,
+               struct error *error) {
   struct firewall_worker workers[CLUSTER_NODES_MAX];
   struct error first = {0};
   const int64_t deadline_ns = time_monotonic_ns() + TIMEOUT_MS * NS_PER_MS;
   for (size_t i = 0; i < count; i++) {
     struct bytes commands = {0};
     jobs[i].rules_found = 0;
-    jobs[i].packets_dropped = 0;
+    jobs[i].packets_dropped = jobs[i].bytes_received = 0;
     if (replace)
       write_commands(&jobs[i], &commands);
-    worker_start(&workers[i], jobs[i].network, (const char *)commands.data, first.code ? NULL : &first);
+    worker_start(&workers[i], jobs[i].network, replace ? (const char *)commands.data : common,
+                 first.code ? NULL : &first);
     bytes_free(&commands);
   }
   for (size_t i = 0; i < count; i++) {
@@ -221,9 +237,24 @@ static int run(struct firewall_job *jobs, size_t count, bool replace, struct err
 }
 
 int firewall_replace(struct firewall_job *jobs, size_t count, struct error *error) {
-  return run(jobs, count, true, error);
+  return run(jobs, count, true, NULL, error);
+}
+
+/* The priority puts the chain after the one that drops packets. */
+int firewall_start_counting(struct firewall_job *jobs, size_t count, const char *const *hosts,
+                            struct error *error) {
+  struct bytes commands = {0};
+  bytes_append_format(&commands, "add table ip " COUNTING_TABLE "\n"
+                                 "add chain ip " COUNTING_TABLE
+                                 " input { type filter hook input priority 1; policy accept; }\n");
+  for (; *hosts; hosts++)
+    bytes_append_format(&commands, "add rule ip " COUNTING_TABLE " input ip saddr %s iif != lo counter\n",
+                        *hosts);
+  const int status = run(jobs, count, false, (const char *)commands.data, error);
+  bytes_free(&commands);
+  return status;
 }
 
 int firewall_list(struct firewall_job *jobs, size_t count, struct error *error) {
-  return run(jobs, count, false, error);
+  return run(jobs, count, false, NULL, error);
 }

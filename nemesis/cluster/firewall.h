@@ -2,7 +2,7 @@
  *
  * A node drops incoming packets from the hosts that it is cut off from. The other direction stays open, which
  * makes one-way partitions possible. Each rule counts the packets it drops, as proof that the fault took
- * effect. */
+ * effect. A second table can count what a node does receive from the others. */
 #ifndef ASSAY_NEMESIS_CLUSTER_FIREWALL_H
 #define ASSAY_NEMESIS_CLUSTER_FIREWALL_H
 
@@ -21,11 +21,16 @@ struct firewall_job {
   int dropped_port;         /* TCP source port to drop, from any host; 0 for none. */
   size_t rules_found;       /* Output: number of Assay's rules that the kernel lists. */
   uint64_t packets_dropped; /* Output: number of packets that those rules dropped. */
+  uint64_t bytes_received;  /* Output: see firewall_start_counting(). */
 };
 
 /* Replaces the rules in each namespace in one transaction, and removes the table if no rules are needed. Then
  * reads the rules back from the kernel to verify them. */
 int firewall_replace(struct firewall_job *jobs, size_t count, struct error *error);
+
+/* Makes each namespace count the bytes that it accepts from these hosts, other than through its loopback. */
+int firewall_start_counting(struct firewall_job *jobs, size_t count, const char *const *hosts,
+                            struct error *error);
 
 /* Reads the current rules from the kernel and fills in each job's output fields. */
 int firewall_list(struct firewall_job *jobs, size_t count, struct error *error);

@@ -102,19 +102,20 @@ static int loopback_up(void) {
 static int set_up_namespaces(const struct sandbox_start *start, struct error *error) {
   const unsigned long safe_flags = MS_NOSUID | MS_NODEV;
   if (start->new_user && sandbox_map_user(0, 0, start->uid, start->gid) != 0)
-    return sandbox_explain(error, errno, "cannot map the user in a new user namespace");
+    return sandbox_explain(error, errno, start->uid, "cannot map the user in a new user namespace");
   if (make_mounts_private() != 0)
-    return sandbox_explain(error, errno, "cannot make the mounts of a new namespace private");
+    return sandbox_explain(error, errno, start->uid, "cannot make the mounts of a new namespace private");
   if (mount("proc", "/proc", "proc", safe_flags | MS_NOEXEC, NULL) != 0)
-    return sandbox_explain(error, errno, "cannot mount /proc in a new namespace");
+    return sandbox_explain(error, errno, start->uid, "cannot mount /proc in a new namespace");
   if (mount("tmpfs", "/run", "tmpfs", safe_flags, "mode=0755,size=16m") != 0)
-    return sandbox_explain(error, errno, "cannot mount a tmpfs on /run in a new namespace");
+    return sandbox_explain(error, errno, start->uid, "cannot mount a tmpfs on /run in a new namespace");
   const int marker = open(SANDBOX_MARKER, O_WRONLY | O_CREAT | O_CLOEXEC, 0444);
   if (marker < 0)
-    return sandbox_explain(error, errno, "cannot create " SANDBOX_MARKER);
+    return sandbox_explain(error, errno, start->uid, "cannot create " SANDBOX_MARKER);
   close(marker);
   if (loopback_up() != 0)
-    return sandbox_explain(error, errno, "cannot bring up the loopback of a new network namespace");
+    return sandbox_explain(error, errno, start->uid,
+                           "cannot bring up the loopback of a new network namespace");
   return 0;
 }
 
@@ -259,7 +260,7 @@ static int run_started(struct sandbox_start *start, int signals, void (*on_start
                        int *status, struct error *error) {
   const pid_t pid = clone_init(start);
   if (pid < 0)
-    return sandbox_explain(error, errno, "cannot create namespaces");
+    return sandbox_explain(error, errno, start->uid, "cannot create namespaces");
   signal(SIGPIPE, SIG_IGN);
   close(start->report[1]);
   start->report[1] = -1;

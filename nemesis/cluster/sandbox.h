@@ -4,6 +4,8 @@
 
 #include <stdbool.h>
 
+#include <sys/types.h>
+
 #include "base/error.h"
 
 /* A file that exists only in a sandbox, on the sandbox's own tmpfs. */
@@ -15,8 +17,8 @@ bool sandbox_inside(void);
 /* Converts a wait() status to an exit code: the exit status, or 128 + the signal. */
 int exit_code_of(int wait_status);
 
-/* Explains in `error` why `what` failed with errno `number` on this machine, and how to fix it. Returns
- * ERR_UNSUPPORTED. */
-int sandbox_explain(struct error *error, int number, const char *what);
+/* Explains in `error` why `what` failed with errno `number` on this machine, and how to fix it. `uid` is
+ * the user outside the sandbox. Returns ERR_UNSUPPORTED. */
+int sandbox_explain(struct error *error, int number, uid_t uid, const char *what);
 
 #endif

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <unistd.h>
 
 #include "nemesis/cluster/sandbox.h"
 
@@ -20,7 +21,7 @@ int network_open_own(struct error *error) {
 
 int network_make(int home, struct error *error) {
   if (unshare(CLONE_NEWNET) != 0) {
-    sandbox_explain(error, errno, "cannot create a network namespace for a node");
+    sandbox_explain(error, errno, geteuid(), "cannot create a network namespace for a node");
     return ERR_UNSUPPORTED;
   }
   const int network = network_open_own(error);

@@ -21,6 +21,7 @@ struct netns {
   int home; /* The sandbox's own network namespace. */
   struct netns_links *links;
   struct error no_filter; /* Why packets cannot be filtered. The code is 0 if they can. */
+  bool counts_traffic;
 };
 
 static int open_node(const struct netns *netns, struct cluster_node *node, struct error *error) {
@@ -72,6 +73,22 @@ static int probe_filter(struct cluster *cluster, struct error *error) {
   return firewall_replace(&job, 1, error);
 }
 
+static void make_listing_jobs(const struct cluster *cluster, struct firewall_job *jobs) {
+  for (size_t i = 0; i < cluster->size; i++)
+    jobs[i] = (struct firewall_job){.network = cluster->nodes[i].network, .name = cluster->nodes[i].name};
+}
+
+static int start_counting(struct cluster *cluster, struct error *error) {
+  struct netns *netns = cluster->provider;
+  struct firewall_job jobs[CLUSTER_NODES_MAX];
+  const char *hosts[CLUSTER_NODES_MAX + 1] = {NULL};
+  make_listing_jobs(cluster, jobs);
+  for (size_t i = 0; i < cluster->size; i++)
+    hosts[i] = cluster->nodes[i].host;
+  netns->counts_traffic = true;
+  return firewall_start_counting(jobs, cluster->size, hosts, error);
+}
+
 static void netns_close(struct cluster *cluster) {
   struct netns *netns = cluster->provider;
   netns_links_close(netns->links);
@@ -103,6 +120,8 @@ static int netns_open(struct cluster *cluster, const struct cluster_options *opt
     status = open_links(cluster, options, error);
   if (status == 0)
     status = probe_filter(cluster, error);
+  if (status == 0 && options->counts_traffic && netns->no_filter.code == 0)
+    status = start_counting(cluster, error);
   if (status == 0 && !cluster->system->traits.is_self_contained)
     local_isolate(cluster);
   if (status != 0)
@@ -150,14 +169,24 @@ static int netns_count_rules(struct cluster *cluster, size_t *rules, uint64_t *d
   if (netns_lacks(cluster, CAN_FILTER))
     return 0;
   struct firewall_job jobs[CLUSTER_NODES_MAX];
-  for (size_t i = 0; i < cluster->size; i++)
-    jobs[i] = (struct firewall_job){.network = cluster->nodes[i].network, .name = cluster->nodes[i].name};
+  make_listing_jobs(cluster, jobs);
   const int status = firewall_list(jobs, cluster->size, error);
   for (size_t i = 0; i < cluster->size; i++) {
     *rules += jobs[i].rules_found;
     *dropped += jobs[i].packets_dropped;
   }
   return status;
+}
+
+static bool netns_count_traffic(struct cluster *cluster, uint64_t *bytes) {
+  const struct netns *netns = cluster->provider;
+  struct firewall_job jobs[CLUSTER_NODES_MAX];
+  make_listing_jobs(cluster, jobs);
+  if (!netns->counts_traffic || firewall_list(jobs, cluster->size, NULL) != 0)
+    return false;
+  for (size_t i = 0; i < cluster->size; i++)
+    bytes[i] = jobs[i].bytes_received;
+  return true;
 }
 
 static const char *netns_link_kind(const struct cluster *cluster) {
@@ -185,6 +214,7 @@ const struct provider_functions provider_netns = {.name = "netns",
                                                   LOCAL_DISKS,
                                                   .set_links = netns_set_links,
                                                   .count_rules = netns_count_rules,
+                                                  .count_traffic = netns_count_traffic,
                                                   .link_kind = netns_link_kind,
                                                   .shape_links = netns_shape_links,
                                                   .count_shapes = netns_count_shapes};

@@ -88,6 +88,8 @@ static const struct {
 } rules[] = {
     {"servers_missed", NONE, "the signal missed the server, which kept listening" OUT_OF_REACH},
     {"served_while_down", NONE, "the signal missed the server, which kept serving" OUT_OF_REACH},
+    {"served_unconfirmed", NONE,
+     "its clients went on writing, so they failed over or the signal missed; report `node` in each response"},
     {"builds_unchanged", NONE,
      "the same program ran again, and no file of the system uses the variable of --old; check its name"},
     {"old_builds_up", SOME,

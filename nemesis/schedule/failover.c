@@ -49,8 +49,15 @@ int64_t failover_limit_ns(struct failover_search *search, const struct fault *fa
   return family->has_succeeded || family->is_abandoned ? 0 : search->limit_ns;
 }
 
-int64_t failover_limit_for_writer_ns(struct failover_search *search, const struct fault *fault) {
-  return family_of(search, fault)->is_abandoned ? 0 : search->limit_max_ns;
+unsigned failover_side_of(const struct aim *partition, size_t nodes, size_t node) {
+  assert(partition->cuts && node < nodes);
+  unsigned side = 1u << node;
+  for (size_t round = 1; round < nodes; round++)
+    for (size_t a = 0; a < nodes; a++)
+      for (size_t b = 0; b < nodes; b++)
+        if ((side >> a & 1) && (partition->hears[a * nodes + b] || partition->hears[b * nodes + a]))
+          side |= 1u << b;
+  return side;
 }
 
 void failover_record(struct failover_search *search, const struct fault *fault, int64_t duration_ns,

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <math.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define FIRST_WAIT_NS NS_PER_S
 #define OVERLAP_CHANCE 0.3
@@ -122,6 +123,16 @@ bool planner_next(struct planner *planner, struct nemesis_plan *plan) {
   planner->last_duration_ns = plan->duration_ns;
   planner->last_overlaps = plan->overlaps;
   return true;
+}
+
+void planner_plan_turn(struct planner *planner, const struct fault *fault, int64_t duration_max_ns,
+                       struct nemesis_plan *plan) {
+  const int64_t duration_ns = MIN(planner->duration_ns, duration_max_ns);
+  *plan = (struct nemesis_plan){.drawn = true,
+                                .fault = fault,
+                                .wait_ns = MIN(planner->interval_ns, FIRST_WAIT_NS),
+                                .duration_ns = MAX(duration_ns, fault->duration_min_ns),
+                                .aim = random_split(&planner->random)};
 }
 
 bool planner_substitute(struct planner *planner, struct nemesis_plan *plan) {

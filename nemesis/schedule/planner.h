@@ -31,6 +31,7 @@ struct nemesis_plan {
   int removed_primary; /* Set with the targets: the primary's number if failover_is_expected(), or 0. */
   unsigned followed;  /* For a follow-up (follow_up.h), the nodes that it may hit; bit 0 is the first node. */
   bool awaits_return; /* `wait_ns` counts from when one of them is back in service. */
+  const char *list;   /* Names its role, if the fault list of the schedule does not; otherwise NULL */
   bool accompanies;   /* It is a clock fault that begins and ends with a partition. */
 };
 
@@ -73,6 +74,10 @@ bool faults_may_overlap(const struct fault *one, const struct fault *other);
 
 /* Plans the next fault. Returns false if the planner has no faults to choose from. */
 bool planner_next(struct planner *planner, struct nemesis_plan *plan);
+
+/* Plans this fault out of turn, soon and for at most that long, unless it has a longer minimum. */
+void planner_plan_turn(struct planner *planner, const struct fault *fault, int64_t duration_max_ns,
+                       struct nemesis_plan *plan);
 
 /* Replaces a plan that needs a primary with a fault of the same family that does not. Returns false if the
  * plan needs no primary, or if the family has no such fault. */

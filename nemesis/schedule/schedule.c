@@ -15,7 +15,9 @@
 /* Plans the next random fault. `last_ns` is the time at which the previous one was installed or skipped, or
  * at which fault injection began. */
 static void plan_next(struct schedule *schedule, int64_t last_ns) {
-  if (schedule->next.followed)
+  if (schedule->is_closed)
+    schedule->has_next = false;
+  else if (schedule->next.followed)
     schedule->next = schedule->deferred;
   else
     schedule->has_next = planner_next(&schedule->planner, &schedule->next);
@@ -28,7 +30,7 @@ static void plan_next(struct schedule *schedule, int64_t last_ns) {
 
 static bool can_follow_up(const struct schedule *schedule) {
   return schedule->follow_ups.count + schedule->follow_ups.clocks.count > 0 && schedule->has_next &&
-         !schedule->next.followed;
+         !schedule->next.followed && !schedule->is_closed;
 }
 
 /* A node that never acknowledges writes, as many followers do, counts as back after the scale of follow-ups.
@@ -66,6 +68,8 @@ int schedule_draw(struct schedule *schedule, const struct schedule_options *opti
   if (status != 0)
     return status;
   schedule->list = options->list;
+  schedule->nodes = facts->nodes;
+  schedule->failover.writer_limit_ns = options->hold_isolated_ns;
   schedule->failover.limit_max_ns = options->until_failover_ns ?: options->failover_wait_ns;
   schedule->failover.holds_all = options->until_failover_ns > 0;
   follow_ups_init(&schedule->follow_ups, options->follow_ups, options->seed, options->follow_up_scale_ns,
@@ -126,16 +130,19 @@ void schedule_observe(struct schedule *schedule, const struct observed_counts *s
   }
 }
 
+/* The new primary needs time to acknowledge writes that the old one misses. */
+static void note_failover(struct present *present, int64_t now_ns) {
+  present->has_failed_over = true;
+  if (present->is_held)
+    present->heal_ns = earlier(present->heal_ns, now_ns + present->plan.duration_ns);
+}
+
 void schedule_note_primary(struct schedule *schedule, int primary, int64_t now_ns) {
   assert(primary >= 0);
   for (size_t i = 0; i < schedule->present_count; i++) {
     struct present *present = &schedule->present[i];
-    if (present->plan.removed_primary == 0 || present->plan.removed_primary == primary + 1)
-      continue;
-    present->has_failed_over = true;
-    /* The new primary needs time to acknowledge writes that the old one misses. */
-    if (present->is_held)
-      present->heal_ns = earlier(present->heal_ns, now_ns + present->plan.duration_ns);
+    if (present->plan.removed_primary != 0 && present->plan.removed_primary != primary + 1)
+      note_failover(present, now_ns);
   }
   const struct present *active = schedule->present_count > 0 ? schedule->present : NULL;
   struct nemesis_plan plan;
@@ -145,27 +152,29 @@ void schedule_note_primary(struct schedule *schedule, int primary, int64_t now_n
     follow_up(schedule, &plan, now_ns);
 }
 
-static bool was_drawn(const struct schedule *schedule, const struct fault *fault) {
-  for (size_t i = 0; i < schedule->drawn_count; i++)
-    if (schedule->drawn[i] == fault)
-      return true;
-  return false;
+/* Returns true if the write shows a leader that is cut off. If the leader is unknown, any node without a
+ * majority may be one, unless the other side writes too. */
+static bool is_isolated_write(const struct schedule *schedule, struct present *partition, size_t node,
+                              int64_t now_ns) {
+  if (partition->plan.removed_primary != 0)
+    return partition->plan.removed_primary == (int)node + 1;
+  const unsigned side = failover_side_of(&partition->aim, schedule->nodes, node);
+  partition->writers |= 1u << node;
+  if (partition->writers & ~side)
+    note_failover(partition, now_ns);
+  return 2 * (size_t)__builtin_popcount(side) <= schedule->nodes;
 }
 
-/* A run needs a fault of each word of its list, so until then no fault may take all its time. */
-static bool has_served_list(const struct schedule *schedule) {
-  char *copy = xstrdup(schedule->list), *state = NULL;
-  bool is_served = true;
-  for (char *word = strtok_r(copy, ", ", &state); word && is_served; word = strtok_r(NULL, ", ", &state)) {
-    const struct fault *faults[FAULTS_MAX];
-    size_t count;
-    catalogue_select(word, faults, &count, NULL);
-    is_served = count == 0;
-    while (count-- > 0)
-      is_served |= was_drawn(schedule, faults[count]) || faults[count]->kind == FAULT_UPGRADE;
-  }
-  free(copy);
-  return is_served;
+static bool is_open_partition(const struct present *present) {
+  return present->plan.drawn && !present->plan.followed &&
+         strcmp(present->plan.fault->description.family, "partition") == 0 && !present->has_failed_over &&
+         !present->stuck && !present->ends;
+}
+
+bool present_has_waited_in_vain(const struct present *present, const struct failover_search *failover,
+                                int64_t now_ns) {
+  return present->has_isolated_writer && !present->has_failed_over && failover->writer_limit_ns > 0 &&
+         now_ns - present->installed_ns >= failover->writer_limit_ns;
 }
 
 void schedule_note_write(struct schedule *schedule, size_t node, int64_t invoked_ns, int64_t now_ns) {
@@ -176,15 +185,15 @@ void schedule_note_write(struct schedule *schedule, size_t node, int64_t invoked
     schedule->next_ns = now_ns + next->wait_ns;
   }
   for (struct present *at = schedule->present; at < schedule->present + schedule->present_count; at++) {
-    if (!schedule->has_next || !at->aim.cuts || at->plan.removed_primary != (int)node + 1 ||
-        invoked_ns <= at->installed_ns || at->has_failed_over || at->stuck || at->ends)
+    if (!is_open_partition(at) || invoked_ns <= at->installed_ns ||
+        !is_isolated_write(schedule, at, node, now_ns) || at->has_failed_over ||
+        schedule->failover.writer_limit_ns == 0)
       continue;
-    const int64_t until_ns =
-        at->installed_ns + failover_limit_for_writer_ns(&schedule->failover, at->plan.fault);
-    if (until_ns > at->heal_ns && has_served_list(schedule)) {
-      at->is_held = true;
+    const int64_t until_ns = at->installed_ns + schedule->failover.writer_limit_ns;
+    at->is_held |= until_ns > at->heal_ns;
+    at->has_isolated_writer = true;
+    if (until_ns > at->heal_ns)
       at->heal_ns = until_ns;
-    }
   }
 }
 
@@ -281,7 +290,7 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
   known.plans_overlaps = known.drawn && schedule->planner.plans_overlaps;
   char role[ROLE_NAME_SIZE];
   struct random copy = schedule->next.aim;
-  const char *list = schedule->next.followed ? schedule->follow_ups.list : schedule->list;
+  const char *list = schedule->next.followed ? schedule->follow_ups.list : schedule->next.list ?: schedule->list;
   if (known.drawn && list && catalogue_pick_role(list, fault, facts, random_next(&copy), role) && role[0])
     facts_set_role(&known, role);
   follow_up_restrict(schedule_plan(schedule, which), &known);
@@ -336,8 +345,6 @@ static void add_present(struct schedule *schedule, size_t which, const struct pr
   schedule->present[schedule->present_count++] = *present;
   memcpy(schedule->last, present->aim.targets, sizeof schedule->last);
   if (which == WHICH_DRAWN) {
-    if (!was_drawn(schedule, present->plan.fault))
-      schedule->drawn[schedule->drawn_count++] = present->plan.fault;
     plan_next(schedule, now_ns);
     return;
   }
@@ -353,7 +360,8 @@ static void add_present(struct schedule *schedule, size_t which, const struct pr
 static void extend_overlapped(struct schedule *schedule, size_t which, int64_t until_ns) {
   const struct nemesis_plan *plan = &schedule->present[which].plan;
   for (size_t i = 0; plan->fault->prefers_overlap && plan->overlaps && i < schedule->present_count; i++)
-    if (i != which && schedule->present[i].plan.drawn && !schedule->present[i].ends)
+    if (i != which && schedule->present[i].plan.drawn && !schedule->present[i].ends &&
+        !schedule->present[i].has_isolated_writer)
       schedule->present[i].heal_ns = until_ns;
 }
 
@@ -430,7 +438,7 @@ bool schedule_skipped(struct schedule *schedule, size_t which, bool try_again, i
   if (which != WHICH_DRAWN)
     return retry_scripted(pending_entry(schedule, which), try_again, now_ns);
   assert(schedule->has_next);
-  if (try_again && planner_substitute(&schedule->planner, &schedule->next)) {
+  if (try_again && !schedule->is_closed && planner_substitute(&schedule->planner, &schedule->next)) {
     schedule->next_ns = schedule->present_count == 0 || schedule->next.overlaps ? now_ns + RETRY_NS : NEVER;
     return false;
   }
@@ -457,6 +465,8 @@ void schedule_healed(struct schedule *schedule, size_t which, int64_t now_ns) {
   if (healed->plan.removed_primary != 0 && healed->failed.code == 0)
     failover_record(&schedule->failover, healed->plan.fault, now_ns - healed->installed_ns,
                     healed->has_failed_over);
+  if (present_has_waited_in_vain(healed, &schedule->failover, now_ns))
+    schedule->failover.writer_limit_ns = 0;
   struct nemesis_plan plan;
   if (can_follow_up(schedule) && schedule->present_count == 1 && healed->plan.drawn &&
       healed->failed.code == 0 &&
@@ -490,9 +500,27 @@ void schedule_delay(struct schedule *schedule, int64_t until_ns) {
     schedule->next_ns = until_ns;
 }
 
-void schedule_end(struct schedule *schedule, int64_t now_ns) {
+void schedule_close(struct schedule *schedule) {
+  schedule->is_closed = true;
   schedule->has_next = false;
   schedule->next_ns = NEVER;
+  for (size_t i = 0; i < schedule->script.count; i++)
+    schedule->script.entries[i].done |= !schedule->script.entries[i].scripted;
+}
+
+void schedule_add_turn(struct schedule *schedule, const struct fault *fault, const char *list,
+                       int64_t duration_max_ns, int64_t now_ns) {
+  assert(schedule->is_closed && !schedule->has_next);
+  planner_plan_turn(&schedule->planner, fault, duration_max_ns, &schedule->next);
+  schedule->next.list = list;
+  schedule->next.number = ++schedule->numbered;
+  schedule->has_next = true;
+  schedule->next_ns = schedule->present_count == 0 ? now_ns + schedule->next.wait_ns : NEVER;
+}
+
+void schedule_end(struct schedule *schedule, int64_t now_ns) {
+  schedule_close(schedule);
+  schedule->failover.writer_limit_ns = 0;
   for (size_t i = 0; i < schedule->script.count; i++)
     schedule->script.entries[i].done = true;
   for (size_t i = 0; i < schedule->present_count; i++)

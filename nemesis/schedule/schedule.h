@@ -50,13 +50,21 @@ struct present {
   struct aim_number evidence[2 * AIM_NUMBERS_MAX];
   size_t evidence_count;
   int64_t heal_began_ns;
-  bool stuck;           /* An attempt to heal the fault has failed. */
-  bool is_held;         /* The fault waits for a failover beyond its planned duration. */
-  bool has_failed_over; /* Another node has replaced `plan.removed_primary`. */
+  bool stuck;   /* An attempt to heal the fault has failed. */
+  bool is_held; /* The fault waits for a failover beyond its planned duration. */
+  /* Another node has replaced `plan.removed_primary`. Without that, both sides of a partition have written.
+   */
+  bool has_failed_over;
+  bool has_isolated_writer; /* It is held because a node has acknowledged a write while it was cut off. */
+  unsigned writers;         /* The nodes that have acknowledged a write since it began; bit 0 is the first */
 };
 
 /* Returns true while a drifted clock returns to the true time, which can take longer than the drift. */
 bool present_awaits_clock(const struct present *present);
+
+/* Returns true if the partition has been held for its whole limit, and no other node has taken over. */
+bool present_has_waited_in_vain(const struct present *present, const struct failover_search *failover,
+                                int64_t now_ns);
 
 /* effect.c: returns why a fault that is being healed had no effect, or NULL if it had one. */
 const char *present_idle_reason(const struct present *present);
@@ -81,10 +89,10 @@ struct schedule {
   bool has_member_commands;
   struct failover_search failover;
   struct follow_ups follow_ups;
-  struct nemesis_plan deferred;          /* While `next` is a follow-up, the plan whose turn it has taken */
-  int64_t followed_ns;                   /* The time of the event that it follows */
-  const struct fault *drawn[FAULTS_MAX]; /* The random faults that have been installed, each once */
-  size_t drawn_count;
+  struct nemesis_plan deferred; /* While `next` is a follow-up, the plan whose turn it has taken */
+  int64_t followed_ns;          /* The time of the event that it follows */
+  size_t nodes;
+  bool is_closed; /* See schedule_close(). */
 };
 
 /* Returns true if the fault is an operator's work, which takes as long as the system and the user's commands
@@ -110,6 +118,7 @@ struct schedule_options {
   int64_t until_failover_ns; /* If not 0, it replaces that, and each fault on the primary is held. */
   const char *follow_ups;    /* See follow_ups_init(). */
   int64_t follow_up_scale_ns;
+  int64_t hold_isolated_ns; /* How long a partition with an isolated writer may be held; may be 0. */
 };
 
 /* Selects the random faults and sets up the planner. Call it once, before schedule_begin(). The script may
@@ -177,6 +186,14 @@ void schedule_ends(struct schedule *schedule, size_t which, int64_t now_ns);
 
 /* Records that the heal failed, and schedules a retry. */
 void schedule_stuck(struct schedule *schedule, size_t which, int64_t now_ns);
+
+/* Stops the random faults and those of paces. The active ones go on. */
+void schedule_close(struct schedule *schedule);
+
+/* Makes one more random fault due, once no other is active. `list` names it, with its role if it has one, and
+ * must outlive the schedule. The schedule must be closed. */
+void schedule_add_turn(struct schedule *schedule, const struct fault *fault, const char *list,
+                       int64_t duration_max_ns, int64_t now_ns);
 
 /* Stops planning faults and makes all active faults due for healing at once. */
 void schedule_end(struct schedule *schedule, int64_t now_ns);

@@ -120,7 +120,7 @@ static size_t sets_after_load(const char *workload, int64_t broken_ns) {
     const bool broken = now_ns >= broken_ns && generator_set_count(generator) == 1;
     const enum outcome outcome = broken ? OUTCOME_INFO : execute(files, &arguments, &answer);
     generator_learn(generator, 0, &arguments, outcome, &answer);
-    generator_leave_stuck_set(generator, 0, &arguments, outcome, now_ns);
+    generator_leave_stuck_set(generator, 0, &arguments, outcome, &answer, now_ns);
   }
   const size_t count = generator_set_count(generator);
   file_system_free(files);

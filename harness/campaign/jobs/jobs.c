@@ -175,7 +175,7 @@ static void finish(struct jobs *jobs, struct job *job) {
   }
   if (result_verdict(result) == RUN_VALID)
     reduce(jobs, job);
-  overload_compare(job->result, result, job->settings ? &job->settings->strict : NULL);
+  overload_compare(job->result, result);
   json_decref(job->result);
   job->result = result;
 }

@@ -106,7 +106,7 @@ static bool shows(const struct judgement *judgement, const struct entry *wanted)
   return false;
 }
 
-void overload_compare(const json_t *crowded, json_t *alone, const struct strictness *strict) {
+void overload_compare(const json_t *crowded, json_t *alone) {
   const char *run = document_string(crowded, "run", "");
   const bool has_passed = result_verdict(alone) == RUN_VALID;
   struct judgement before = result_judgement(crowded), judgement = result_judgement(alone);
@@ -129,8 +129,6 @@ void overload_compare(const json_t *crowded, json_t *alone, const struct strictn
     add_caveat(&judgement, is_dismissed ? "overload" : "repeated alone",
                "This run was repeated alone. Beside others, %s had ended with: %s", run,
                document_string(crowded, "sentence", ""));
-  if (strict && entry_verdict(judgement_lead(&judgement)) == RUN_VALID)
-    judgement_reject_caveats(&judgement, strict);
   judgement_free(&before);
   judgement_conclude(&judgement, alone);
 }

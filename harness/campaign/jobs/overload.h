@@ -28,7 +28,7 @@ bool overload_imitates(const json_t *violation);
 void overload_doubt(json_t *crowded, const char *spared);
 
 /* Adds to the result of a run alone what only the crowded one showed. A missed deadline becomes a caveat. A
- * symptom may be a rare bug, and so stays undecided. `strict` may be NULL. */
-void overload_compare(const json_t *crowded, json_t *alone, const struct strictness *strict);
+ * symptom may be a rare bug, and so stays undecided. */
+void overload_compare(const json_t *crowded, json_t *alone);
 
 #endif

@@ -162,7 +162,7 @@ static int decide(struct confirmation *state) {
     if (tries->version && !tries->system_differs &&
         json_object_get(json_object_get(tries->replayed->parameters, "versions"), "system"))
       bytes_append_format(text, " The version and the recorded variables are those of the failed run.");
-    situations_append_missed(text, "Not exercised", tries->situations);
+    situations_append_missed(text, "Not exercised", tries->situations, false);
     return EXIT_VALID;
   }
   bytes_append_format(text, "Cannot tell: ");

@@ -60,9 +60,10 @@ static bool is_default_master(const char *path) {
  * listed here, so a new flag is safe by default. */
 static bool is_harmless_flag(const struct flag *flag, const char *value) {
   static const char *const keywords[] = {
-      "workload",    "reads",     "nemesis", "fault-every",    "availability", "crashes",
-      "consistency", "link",      "journal", "session-policy", "fence",        "bug",
-      "name",        "leave-out", "require", "follow-up",      "allow",        NULL};
+      "workload",  "reads",       "nemesis", "fault-every", "availability",
+      "crashes",   "consistency", "link",    "journal",     "session-policy",
+      "fence",     "bug",         "name",    "leave-out",   "require",
+      "follow-up", NULL};
   static const char *const local_providers[] = {"auto", "netns", "host", NULL};
   if (flag->kind != FLAG_STRING && flag->kind != FLAG_LIST)
     return true;
@@ -114,15 +115,29 @@ static const struct flag *flag_of_word(const struct flag *flags, size_t count, c
   return strncmp(word, "--", 2) == 0 ? flags_find(flags, count, word + 2) : NULL;
 }
 
+/* Release a25ff351 had three codes that no longer exist. */
+static void add_allowed(struct recipe *recipe, const char *value) {
+  struct words names = words_of_lists((const char *const[]){value, NULL});
+  for (size_t i = 0; i < names.count; i++)
+    if (!has_word(" unconfirmed-faults unconfirmed-failovers malformed-role ", text_of(names.items[i])))
+      words_add_flag(recipe->flags, "--allow", "%s", names.items[i]);
+  words_free(&names);
+}
+
 /* Adds a recorded flag to the replay, and notes it if it needs trust. Omits --store, --places and, unless
  * `keeps_faults` is set, the flags that request faults. `value` is NULL for a boolean flag without a
  * value. */
 static void add_flag(struct recipe *recipe, const struct flag *flag, const char *value) {
-  static const char *const fault_flags[] = {"nemesis",        "schedule",  "fault-every",    "fault-interval",
-                                            "fault-duration", "follow-up", "until-failover", NULL};
+  static const char *const fault_flags[] = {"nemesis",        "schedule",       "fault-every",
+                                            "fault-interval", "fault-duration", "follow-up",
+                                            "until-failover", "hold-isolated",  NULL};
   if (strcmp(flag->name, "store") == 0 || strcmp(flag->name, "places") == 0 ||
       (!recipe->request->keeps_faults && is_among(flag->name, fault_flags)))
     return;
+  if (strcmp(flag->name, "allow") == 0) {
+    add_allowed(recipe, value);
+    return;
+  }
   if (flag->kind == FLAG_BOOL) {
     words_add(recipe->flags, "--%s%s%s", flag->name, value ? "=" : "", value ? value : "");
     return;

@@ -197,7 +197,8 @@ double replayed_time_scale(const struct replayed *replayed) {
   return fmin(fmax(document_number(replayed->parameters, "time_scale", 1), 1), TIME_SCALE_MAX);
 }
 
-/* Returns how long the recorded load lasted, plus a margin if it ended before `planned_ns`. */
+/* Returns how long the recorded load lasted, plus a margin if it ended before `planned_ns`. It may also have
+ * gone on for longer, to give a fault its turn or to wait for a failover. */
 #define EARLY_END_MARGIN_NS (2 * NS_PER_S)
 static int64_t recorded_time_ns(const struct replayed *replayed, int64_t planned_ns) {
   struct timeline timeline = {0};
@@ -206,11 +207,15 @@ static int64_t recorded_time_ns(const struct replayed *replayed, int64_t planned
     timeline_read(events, &timeline, NULL);
   const int64_t began_ns = timeline.load_began_ns,
                 ended_ns = timeline.load_ended_ns != 0 ? timeline.load_ended_ns : timeline.drained_ns;
+  const bool had_overtime = timeline.had_overtime && ended_ns - began_ns > planned_ns;
   timeline_free(&timeline);
   free(events);
   const bool ended_early =
       began_ns > 0 && ended_ns > began_ns && ended_ns - began_ns < planned_ns - EARLY_END_MARGIN_NS;
-  return ended_early ? (ended_ns - began_ns) / NS_PER_MS * NS_PER_MS + EARLY_END_MARGIN_NS : planned_ns;
+  const int64_t lasted_ns = (ended_ns - began_ns) / NS_PER_MS * NS_PER_MS;
+  if (began_ns > 0 && had_overtime)
+    return lasted_ns;
+  return ended_early ? lasted_ns + EARLY_END_MARGIN_NS : planned_ns;
 }
 
 /* If the triggering event of a fault does not occur, the fault still starts, a few seconds after its recorded

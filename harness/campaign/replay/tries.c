@@ -220,7 +220,7 @@ void tries_print_last(FILE *out, const struct tries *tries) {
           shown(document_string(tries->last, "run", "")));
   tries_print_class(out, tries->replayed, tries->last, "  ", "");
   fputc('\n', out);
-  result_print_remarks(out, tries->last, IS_VIOLATED, "    ");
+  result_print_remarks(out, tries->last, REMARKS_OF_VIOLATIONS, "    ");
   fflush(out);
 }
 

@@ -8,17 +8,18 @@
 #define POINTS(suffix) CRASH_POINT "-kill-" suffix "," CRASH_POINT "-power-" suffix
 #define LEASE_CLOCKS "clock-jump-back,clock-jump-forward,clock-drift-slow"
 
-/* The first round takes them in this order, so that a short search has the most productive ones. */
+/* After the turns (turns.h), a search takes them in this order, so that a short search has the most
+ * productive ones. */
 const struct episode episodes[] = {
     {"isolation", "partition-primary", "partition-one", 1000, 4000, VARIATION_SHORT_TIMEOUT,
-     "failover:partition", .length = 2},
+     "failover:partition", .length = 2, .is_turn = true},
     {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300,
-     .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2},
+     .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2, .is_turn = true},
     {"named", "none", "none", 400, 1200, .follow_ups = FOLLOW_UPS_USUAL, .is_of_named = true},
     {"lease", "partition-primary", "partition-one", 700, 1000, VARIATION_SHORT_TIMEOUT, "failover:partition",
      .premise = LEASE_CLOCKS, .follow_ups = LEASE_CLOCKS, .length = 3, .needs_primary = true},
     {UPGRADE, "kill-primary,kill-one,partition-primary", UPGRADE, 500, 1000, .partner = UPGRADE, .length = 2},
-    {"outage", "kill-all", "kill-majority", 700, 300},
+    {"outage", "kill-all", "kill-majority", 700, 300, .is_turn = true},
     {"admin", "kill-primary,kill-one,partition-primary", ACTION, 500, 1500, .partner = ACTION, .length = 2},
     {"members", "kill-primary,kill-one,partition-primary", MEMBER_CHANGES, 500, 1500,
      .partner = MEMBER_CHANGES, .length = 3},
@@ -31,16 +32,16 @@ const struct episode episodes[] = {
     /* What a store saves between two steps in memory is wrong only while it is busy, as when it catches up.
      */
     {"churn", "kill-one", "none", 300, 10, .rate = PEAK_RATE, .length = 3},
-    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200},
+    {"power-loss", "disk-power-loss-all", "disk-power-loss-majority", 1000, 200, .is_turn = true},
     {"crash", "kill-primary", "kill-one", 700, 500, .goal = "failover:kill",
      .follow_ups = FOLLOW_UPS_USUAL ",partition-one,pause-one"},
     {"stall", "pause-primary,partition-stalled", "pause-one", 1000, 4000, VARIATION_LONG_TIMEOUT,
-     "failover:pause"},
+     "failover:pause", .is_turn = true},
     {"routine", ACTION, "none", 300, 1500, .length = 2},
     {"upkeep", POINTS("one"), "none", 200, 1500, .strikes = ACTION, .strike_every_ms = 1000, .length = 3},
     {"lag", "link-delay", "link", 300, 2000, .strikes = "kill-primary,kill-one", .strike_every_ms = 3000,
      .premise = "kill-all"},
-    {"shutdown", "stop-primary,stop-one", "none", 1000, 500},
+    {"shutdown", "stop-primary,stop-one", "none", 1000, 500, .is_turn = true},
     {"detour", "link-delay", "link", 200, 2000, .strikes = "partition-primary,partition-one,pause-primary",
      .strike_every_ms = 2500},
     {SWARM},

@@ -25,7 +25,8 @@ struct episode {
   int64_t length;     /* Multiplies the load, if it needs many faults that each take seconds */
   bool deposes;       /* Its crash points isolate the primary. */
   bool needs_primary; /* Its faults show nothing on another node. */
-  bool is_of_named;   /* Its faults are those of pool_pending_named(). */
+  bool is_of_named;   /* Its faults are those that the user has named, or those whose turn it is (turns.h). */
+  bool is_turn;       /* It is the first test of its kind of fault. */
 };
 
 /* Has STRATEGY_EPISODES entries. */

@@ -20,6 +20,7 @@ struct search {
   char *summary_path;
   int64_t began_ns, shrinking_ns;
   int64_t runs_ns, load_ns; /* The sums over all runs and trials, and over their loads under faults */
+  int64_t held_ns;          /* The time for which runs went on to wait for a failover */
   int64_t seeds_taken;
   json_t *spare_seeds;             /* Of runs that did not count */
   int64_t overheads, overheads_ns; /* The number and sum of the times that runs took beyond their loads */
@@ -29,6 +30,7 @@ struct search {
   struct bytes undecided;    /* Describes the first possible violation that is neither decided nor known */
   bool has_hung;             /* The system stopped serving in the trial of many clients. */
   const char *failure;       /* Why the search cannot go on, or NULL */
+  struct bytes refusal;      /* The text of `failure`, if faults cannot be injected */
   bool is_finished, is_out_of_space;
   const struct finding *shrinking;
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
@@ -55,6 +57,21 @@ int search_conclude(const struct search *search, json_t *summary);
 static inline int64_t search_time_left_ns(const struct search *search) {
   return search->began_ns + search->settings->search_ns - time_monotonic_ns();
 }
+
+/* A user cannot plan for the wait for a failover, so it does not shorten the time for the turns. */
+static inline int64_t search_turn_time_left_ns(const struct search *search) {
+  return search_time_left_ns(search) + search->held_ns;
+}
+
+/* ---- gaps.c ---- */
+
+/* Finds out what this machine cannot inject, and then acts like the next function. */
+void search_survey(struct search *search);
+/* Stops the search if a kind of fault that was asked for has turned out to be unavailable. */
+void search_refuse_lacks(struct search *search);
+/* Appends what was asked for and not shown. Returns true if there is any, unless another shard may show it.
+ */
+bool search_append_gaps(const struct search *search, const json_t *situations, struct bytes *text);
 
 /* ---- runs.c ---- */
 

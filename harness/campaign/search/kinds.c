@@ -11,7 +11,7 @@ static const char *const names[] = {"stop",      "kill",      "power-loss", "pau
                                     "link",      "disk-slow", "disk-full",  "disk-rot", "disk",
                                     "clock",     "old-build", "membership", "snapshot", "resource",
                                     "zookeeper", "store",     "command",    UPGRADE};
-static_assert(ARRAY_SIZE(names) + ACTIONS_MAX <= 32, "each kind has a bit");
+static_assert(ARRAY_SIZE(names) + ACTIONS_MAX <= KINDS_MAX, "each kind has a bit");
 
 /* Each action of the system is a further kind. Returns NULL after the last one. */
 static const char *name_of(size_t bit) {
@@ -28,25 +28,35 @@ unsigned kinds_named(const char *kind) {
   return 0;
 }
 
+/* The main kind and a further one, for the faults whose family does not say it */
+static const char *const special[FAULT_KINDS][2] = {
+    [FAULT_STOP] = {"stop"},
+    [FAULT_KILL_ROLLING] = {"kill"},
+    [FAULT_KILL_LOOP] = {"kill"},
+    [FAULT_POWER_LOSS] = {"power-loss"},
+    [FAULT_POINT_KILL] = {"kill"},
+    [FAULT_POINT_POWER_LOSS] = {"power-loss"},
+    [FAULT_PAUSE] = {"pause"},
+    [FAULT_PROCESSOR] = {"pause"},
+    [FAULT_PARTITION_STALLED] = {"partition", "pause"},
+    [FAULT_LINK_FLAP] = {"link", "partition"},
+    [FAULT_OLD_BUILD] = {"old-build", "stop"},
+    [FAULT_UPGRADE] = {UPGRADE, "stop"},
+    [FAULT_DISK_SLOW] = {"disk-slow"},
+    [FAULT_DISK_FULL] = {"disk-full"},
+    [FAULT_DISK_QUOTA] = {"disk-full"},
+    [FAULT_DISK_ROT] = {"disk-rot", "kill"},
+};
+
+unsigned kinds_main_of(const char *fault) {
+  const struct fault *found = catalogue_find(fault);
+  if (!found)
+    return 0;
+  const unsigned kinds = kinds_named(found->action > 0 ? fault : special[found->kind][0] ?: found->description.family);
+  return kinds & POWER_LOSS ? POWER_LOSS : kinds;
+}
+
 unsigned kinds_of_fault(const char *fault) {
-  static const char *const special[FAULT_KINDS][2] = {
-      [FAULT_STOP] = {"stop"},
-      [FAULT_KILL_ROLLING] = {"kill"},
-      [FAULT_KILL_LOOP] = {"kill"},
-      [FAULT_POWER_LOSS] = {"power-loss"},
-      [FAULT_POINT_KILL] = {"kill"},
-      [FAULT_POINT_POWER_LOSS] = {"power-loss"},
-      [FAULT_PAUSE] = {"pause"},
-      [FAULT_PROCESSOR] = {"pause"},
-      [FAULT_PARTITION_STALLED] = {"partition", "pause"},
-      [FAULT_LINK_FLAP] = {"link", "partition"},
-      [FAULT_OLD_BUILD] = {"old-build", "stop"},
-      [FAULT_UPGRADE] = {UPGRADE, "stop"},
-      [FAULT_DISK_SLOW] = {"disk-slow"},
-      [FAULT_DISK_FULL] = {"disk-full"},
-      [FAULT_DISK_QUOTA] = {"disk-full"},
-      [FAULT_DISK_ROT] = {"disk-rot", "kill"},
-  };
   const struct fault *found = catalogue_find(fault);
   if (!found)
     return 0;

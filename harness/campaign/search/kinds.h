@@ -7,8 +7,12 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#define KINDS_MAX 32
+
 /* Each returns 0 for an unknown name. */
 unsigned kinds_of_fault(const char *fault);
+/* Returns only the kind that the fault is made for, such as power-loss without kill. */
+unsigned kinds_main_of(const char *fault);
 unsigned kinds_named(const char *kind);
 
 static inline bool kinds_include(unsigned kinds, unsigned others) {

@@ -100,6 +100,7 @@ static void restore_settings(struct merge *merge, const json_t *plan) {
   settings->nemesis = "none";
   settings->nemesis_given = true;
   restore_list(json_object_get(plan, "require"), &settings->required);
+  restore_list(json_object_get(plan, "allow"), &settings->strict.allowed);
   restore_list(json_object_get(plan, "fault_every"), &settings->paces);
   catalogue_clear_actions();
   for (size_t i = 0; i < json_array_size(actions) && i < ACTIONS_MAX; i++)

@@ -46,6 +46,11 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
   return 0;
 }
 
+/* Several turns may miss their failover before the first probe, which then answers for all of them. */
+bool pacing_is_urgent(const struct pacing *pacing, const struct failover_goal *goal) {
+  return goal->state == GOAL_URGENT && !pacing->has_probed;
+}
+
 void pacing_inherit(struct pacing *pacing, int64_t failover_ms) {
   pacing->is_inherited = true;
   if (failover_ms > pacing->failover_ns / NS_PER_MS)
@@ -69,12 +74,10 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
       pacing->is_inherited = false;
     }
     goal->state = GOAL_REACHED;
+  } else if (document_integer(evidence, "awaited_failover_ms", 0) > 0) { /* That was as long as a probe. */
+    goal->state = GOAL_ABANDONED;
   } else if (was_probe && goal_needs_probe(goal)) { /* Without the row, no fault has hit a known leader. */
     goal->state = row && was_long ? GOAL_ABANDONED : GOAL_OPEN;
-  } else if (may_probe && !goal->has_followed_lead && goal->state != GOAL_ABANDONED &&
-             document_integer(evidence, "isolated_writes_without_failover", 0) > 0) {
-    goal->state = GOAL_URGENT;
-    goal->has_followed_lead = true;
   } else if (may_probe && knows_leader && goal->state == GOAL_OPEN) {
     goal->state = pacing->has_probed || pacing->failover_ns > 0 ? GOAL_MISSED : GOAL_URGENT;
   }

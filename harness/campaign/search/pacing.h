@@ -4,10 +4,9 @@
  * no failover, one long run, the probe, follows at once. Later runs hold their faults on the primary until
  * the failover; a fault that cannot be held lasts a multiple of the measured time.
  *
- * Kills and pauses that cause no failover get their own probes later. A probe also comes at once if an
- * isolated leader has acknowledged writes and none took over. Without the query `primary`, no fault can be
- * held, so the first probe has several shorter ones. If the writes do not show the leader either, there is no
- * probe, and the strategy stretches every second run that should cause a failover. */
+ * Kills and pauses that cause no failover get their own probes later. Without the query `primary`, no fault
+ * can be held, so the first probe has several shorter ones. If the writes do not show the leader either,
+ * there is no probe, and the strategy stretches every second run that should cause a failover. */
 #ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_PACING_H
 #define ASSAY_HARNESS_CAMPAIGN_SEARCH_PACING_H
 
@@ -17,18 +16,21 @@ struct pacing {
   int64_t failover_ns; /* 0 while unknown */
   bool is_inherited;   /* Another search has measured that. */
   bool has_probed;
+  bool has_waited_in_vain; /* A run has held a partition for an isolated writer, and saw no failover. */
 };
 
 /* The state of an episode that should cause a failover. A system may notice a kill at once, and a pause
  * never. */
 struct failover_goal {
   enum goal_state { GOAL_OPEN, GOAL_MISSED, GOAL_URGENT, GOAL_REACHED, GOAL_ABANDONED } state;
-  bool has_followed_lead;
 };
 
 static inline bool goal_needs_probe(const struct failover_goal *goal) {
   return goal->state == GOAL_MISSED || goal->state == GOAL_URGENT;
 }
+
+/* Returns true if the goal's probe must be the next run after the turns. */
+bool pacing_is_urgent(const struct pacing *pacing, const struct failover_goal *goal);
 
 /* Returns true if the user has decided how long each load lasts. */
 bool pacing_has_fixed_load(const struct settings *settings);

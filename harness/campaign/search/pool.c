@@ -7,6 +7,7 @@
 #include "harness/campaign/search/kinds.h"
 #include "harness/cluster/nemesis/availability.h"
 #include "harness/common/document.h"
+#include "harness/settings/asked.h"
 
 bool pool_is_allowed(const struct pool_fault *entry) {
   return entry->roles.count > 0;
@@ -22,6 +23,10 @@ bool pool_is_lacking(const struct pool_fault *entry) {
 
 bool pool_was_injected(const struct pool_fault *entry) {
   return entry->count > 0;
+}
+
+bool pool_is_missed(const struct pool_fault *entry) {
+  return pool_is_usable(entry) && !pool_was_injected(entry);
 }
 
 struct pool_subset pool_select(const struct fault_pool *pool, const char *list,
@@ -110,21 +115,11 @@ static void derive(struct fault_pool *pool, struct pool_fault *point) {
     }
 }
 
-/* Only a run can find out what the machine lacks. */
+/* What the machine lacks takes a survey or a run to find out. */
 static void note_system_lacks(struct fault_pool *pool, const struct settings *settings) {
-  const struct system_description *system = settings->cluster.system;
-  struct facts facts = {.nodes = (size_t)settings->cluster.nodes,
-                        .leaderless = !system->reports_primary,
-                        .external = system->external,
-                        .has_commands = settings->inject != NULL};
-  for (enum capability i = 0; i < CAPABILITIES; i++)
-    if (CAPABILITY_BIT(i) & CAPABILITIES_OF_MEMBERS)
-      facts.lacks[i] = system_lacks_members(system, facts.nodes, i);
-  if (!system->can_transfer)
-    facts.lacks[CAN_TRANSFER] = "the description lacks `questions transfer`";
   for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++) {
     struct error why = {0};
-    if (pool_is_allowed(entry) && fault_unsuitable(entry->fault, &facts, &why))
+    if (pool_is_allowed(entry) && asked_is_ruled_out(settings, entry->fault, &why))
       entry->lack = xstrdup(why.message);
   }
 }

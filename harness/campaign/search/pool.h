@@ -14,7 +14,7 @@ struct pool_fault {
   uint64_t named_by;  /* Bit i is set if the user's word i names the fault or its family. */
   char *lack;         /* Why an allowed fault cannot be injected, or NULL */
   int64_t count;      /* Injections in conclusive runs */
-  int64_t count_if_valid; /* Those in valid runs */
+  int64_t count_if_valid; /* Those in runs without a violation */
   bool was_tested_before; /* By a search that only guides this one */
 };
 
@@ -43,6 +43,7 @@ unsigned pool_kinds(const struct fault_pool *pool, const struct pool_subset *sub
 bool pool_is_allowed(const struct pool_fault *entry);
 bool pool_is_usable(const struct pool_fault *entry);
 bool pool_is_lacking(const struct pool_fault *entry);
+bool pool_is_missed(const struct pool_fault *entry); /* It is usable, but has not taken effect. */
 bool pool_was_injected(const struct pool_fault *entry);
 
 /* Returns the usable faults of each name that the user gave, and that has not taken effect yet. */

@@ -126,9 +126,19 @@ static void print_faults(FILE *out, const json_t *summary) {
   json_decref(rows);
 }
 
-static void print_coverage(FILE *out, const json_t *summary) {
+static void print_inconclusive(FILE *out, const json_t *summary) {
   const json_t *item;
   size_t i, listed[RUN_CLASSES] = {0};
+  json_array_foreach(json_object_get(summary, "runs"), i, item) {
+    const enum run_class class = result_verdict(item);
+    if (class != RUN_VALID && class != RUN_INVALID && listed[class]++ < RUNS_KEPT)
+      series_print_details(out, item);
+  }
+}
+
+static void print_coverage(FILE *out, const json_t *summary) {
+  const json_t *item;
+  size_t i;
   series_print_situations(out, json_object_get(summary, "situations"));
   print_faults(out, summary);
   crash_points_print(out, json_object_get(summary, CRASH_POINTS));
@@ -147,12 +157,10 @@ static void print_coverage(FILE *out, const json_t *summary) {
     print_member(out, "run", item, "run");
     print_member(out, "again", item, "command");
   }
-  json_array_foreach(json_object_get(summary, "runs"), i, item) {
-    const enum run_class class = result_verdict(item);
-    if (class != RUN_VALID && class != RUN_INVALID && listed[class]++ < RUNS_KEPT)
-      series_print_details(out, item);
-  }
+  print_inconclusive(out, summary);
   caveats_print(out, json_object_get(summary, "caveats"));
+  if (*document_string(summary, "advice", ""))
+    fprintf(out, "\n%s\n", shown(document_string(summary, "advice", "")));
 }
 
 /* The caller frees the text, which is NULL without memory. */
@@ -190,9 +198,9 @@ static void report_part(const struct search *search, struct junit_case result, b
   free((char *)result.details);
 }
 
-/* Names what a brief summary omits, because a caveat can limit a violation too. */
+/* Names what a brief summary omits, because a note can limit a violation too. */
 static void print_omitted(FILE *out, const json_t *summary) {
-  static const struct table_column lists[] = {{"caveats", "caveats"}, {"dropped", "failed_variations"}};
+  static const struct table_column lists[] = {{"notes", "caveats"}, {"dropped", "failed_variations"}};
   for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
     const json_t *rows = json_object_get(summary, lists[i].member);
     for (size_t k = 0, count = json_array_size(rows); k < count; k++)
@@ -205,14 +213,18 @@ void search_report(const struct search *search, const json_t *summary) {
   const char *sentence = document_string(summary, "sentence", "");
   const json_t *finding;
   size_t i;
-  /* Coverage is the evidence for a pass. Beside a new finding, it would only push that off the screen. */
-  const bool is_brief = findings_count_new(&search->findings) > 0 && !search->settings->verbose;
+  const bool is_verbose = search->settings->verbose, has_new = findings_count_new(&search->findings) > 0;
   /* The findings have failing cases of their own. */
   const char *verdict = result_is_invalid(summary) ? "skipped" : result_verdict_name(summary, NULL);
   report_part(search,
               (struct junit_case){search->settings->name, "search", verdict, sentence,
                                   text_of_part(print_coverage, summary)},
-              !is_brief);
+              is_verbose);
+  /* Beside a new finding, anything else would only push that off the screen. */
+  if (!is_verbose && !has_new && result_verdict(summary) != RUN_VALID)
+    print_inconclusive(search->series.out, summary);
+  if (!is_verbose && !has_new)
+    caveats_print(search->series.out, json_object_get(summary, "caveats"));
   json_array_foreach(json_object_get(summary, "findings"), i, finding) {
     struct junit_case result = case_of_finding(search, finding);
     char message[100];
@@ -223,11 +235,11 @@ void search_report(const struct search *search, const json_t *summary) {
       result.verdict = "skipped";
       result.message = message;
     }
-    report_part(search, result, !is_brief || !is_known);
+    report_part(search, result, is_verbose || !has_new || !is_known);
   }
   fputc('\n', search->series.out);
-  if (is_brief)
+  if (!is_verbose && has_new)
     print_omitted(search->series.out, summary);
-  fprintf(search->series.out, "summary  %s\n\n%s\n", shown(search->summary_path), shown(sentence));
+  fprintf(search->series.out, "summary  %s\n\n%s\n", shown(search->summary_path), shown_lines(sentence));
   fflush(search->series.out);
 }

@@ -53,6 +53,9 @@ struct rotation rotation_begin(const struct settings *settings) {
         words_add(&workload->left_out, "%s", names.items[k]);
   }
   words_free(&names);
+  /* The workloads of mounts keep their order, because the later ones depend on the result of `lock`. */
+  if (rotation_has_models(settings))
+    rotation.first = (settings->seeds ? settings->first_seed : (uint64_t)settings->seed) % rotation.count;
   return rotation;
 }
 
@@ -128,10 +131,12 @@ struct words rotation_shape_names(const struct settings *settings) {
 void rotation_choose(const struct rotation *rotation, size_t episode, struct settings *settings) {
   assert(episode < STRATEGY_EPISODES);
   const struct rotated *best = NULL;
-  FOR_EACH_WORKLOAD (at, rotation)
+  for (size_t i = 0; i < rotation->count; i++) {
+    const struct rotated *at = &rotation->workloads[(rotation->first + i) % rotation->count];
     if (!at->is_dropped && (!best || (COMPARE(at->runs_in_episode[episode], best->runs_in_episode[episode])
                                           ?: COMPARE(at->runs, best->runs)) < 0))
       best = at;
+  }
   if (best)
     rotation_apply(rotation, (size_t)(best - rotation->workloads), settings);
 }

@@ -13,6 +13,7 @@ struct rotation {
     int64_t runs, runs_in_episode[STRATEGY_EPISODES];
     bool is_dropped, has_ended, has_concluded; /* The counts include runs that have not ended. */
   } workloads[MODEL_COUNT];
+  size_t first;          /* Of those that have had as many runs, this one or the next comes first. */
   size_t count;          /* 0 if there is no choice */
   bool has_broken_locks; /* Even without faults, so the other workloads must not rely on them */
 };

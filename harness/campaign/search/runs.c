@@ -61,7 +61,9 @@ static void launch(struct search *search, struct task *given, const char *title)
   struct settings *settings = &task->settings;
   const int64_t elapsed_s = (time_monotonic_ns() - search->began_ns) / NS_PER_S;
   const int64_t budget_s = settings->search_ns / NS_PER_S;
-  settings->required = (struct flag_list){0}; /* The search as a whole must meet --require. */
+  /* The search as a whole must meet --require. */
+  settings->required =
+      settings->cluster.system->require ? (struct flag_list){{REQUIRE_NONE}, 1} : (struct flag_list){0};
   char *command = settings_command(settings), name[120];
   fprintf(search->series.out, "[%" PRId64 ":%02d of %" PRId64 ":%02d] %s: %s\n", elapsed_s / 60,
           (int)(elapsed_s % 60), budget_s / 60, (int)(budget_s % 60), title, command);
@@ -85,14 +87,16 @@ void search_note_setting(struct search *search, const char *name, json_t *value)
 }
 
 /* A known violation must not turn a run that tested nothing into evidence. But wrong data is evidence in
- * itself, and a system that stays down explains why situations were missed. */
+ * itself, and a system that stays down explains why situations were missed. A fault without effect does not
+ * undo the others of its run. */
 static bool is_conclusive(const json_t *result) {
   struct judgement judgement = result_judgement(result);
   const bool needs_situations =
       !result_violates(result, CHECK_LIVENESS) && !result_violates(result, CHECK_FINAL_READ);
   bool has_doubt = false;
   FOR_EACH_ENTRY (entry, &judgement)
-    has_doubt |= entry->status == IS_UNDECIDED || (entry->is_essential && needs_situations);
+    has_doubt |= entry->status == IS_UNDECIDED ||
+                 (entry->is_essential && needs_situations && entry->warning != warning_find("missed-faults"));
   judgement_free(&judgement);
   return (!has_doubt || result_violates(result, CHECK_HISTORY)) && document_integer(result, "ok", 0) > 0;
 }
@@ -112,7 +116,7 @@ static void record(struct search *search, const struct task *task, json_t *resul
   summary_add_to_junit(settings, result, task->elapsed_ns);
   series_add(series, settings->seed, result, is_conclusive(result));
   if (is_conclusive(result)) {
-    pool_count(&search->strategy.pool, result, class == RUN_VALID);
+    pool_count(&search->strategy.pool, result, class != RUN_INVALID);
     search_note_setting(search, "nodes", json_integer(settings->cluster.nodes));
     search_note_setting(search, "clients", json_integer(settings->clients));
     search_note_setting(search, "rate", json_real(settings->rate));
@@ -258,7 +262,13 @@ static void conclude_control(struct search *search, struct task *task, json_t *r
 
 /* A run that did not recover says nothing about the time of a start. */
 static void note_overhead(struct search *search, const struct task *task, const json_t *result) {
-  const int64_t overhead_ns = task->elapsed_ns - task->settings.time_ns;
+  const json_t *evidence = json_object_get(result, "evidence");
+  const int64_t overtime_ns = document_integer(result, "overtime_ms", 0) * NS_PER_MS,
+                overhead_ns = task->elapsed_ns - task->settings.time_ns - overtime_ns;
+  if (document_integer(evidence, "isolated_writes", 0) +
+          document_integer(evidence, "awaited_failover_ms", 0) >
+      0)
+    search->held_ns += overtime_ns;
   if (overhead_ns <= 0)
     return;
   if (search->overhead_ns == 0 || overhead_ns < search->overhead_ns)
@@ -279,15 +289,16 @@ static void conclude_planned(struct search *search, struct task *task, json_t *r
   const struct planned_run *run = &task->run;
   const int64_t covered = document_integer(search->series.crash_points, "covered", 0);
   strategy_release(&search->strategy, run);
-  if (strcmp(search->settings->cluster.provider_name, "host") != 0 &&
-      !run->has_crash_points) /* The user chose the former, and not the latter. */
+  if (!run->has_crash_points) /* The user did not choose those. */
     json_object_update(search->unavailable, json_object_get(result, "faults_unavailable"));
   /* A simultaneous run may have found the same lack first. */
   const bool has_lack = pool_note_lacks(&search->strategy.pool, result) ||
                         pool_select(&search->strategy.pool, run->settings.nemesis, pool_is_lacking).count > 0;
   if ((has_lack && result_verdict(result) == RUN_VACUOUS) || drop_placeless(search, run, result)) {
-    fprintf(search->series.out, "  continuing with other faults: %s\n",
-            shown_lines(result_reason(result).text));
+    search_refuse_lacks(search);
+    if (!search->failure)
+      fprintf(search->series.out, "  continuing with other faults: %s\n",
+              shown_lines(result_reason(result).text));
     return_seed(search, task, result);
   } else if (rotation_drop_unsupported(&search->strategy.rotation, &run->settings, result)) {
     fprintf(search->series.out, "  continuing without the workload %s, which the mount does not support\n",
@@ -297,6 +308,7 @@ static void conclude_planned(struct search *search, struct task *task, json_t *r
   } else {
     strategy_record(&search->strategy, run, result, is_conclusive(result));
     record(search, task, result);
+    search_refuse_lacks(search);
     note_overhead(search, task, result);
     search->load_ns +=
         MIN(task->settings.time_ns, task->elapsed_ns) * (document_integer(result, "ok", 0) > 0);
@@ -310,8 +322,9 @@ static void conclude_planned(struct search *search, struct task *task, json_t *r
 void search_launch_next(struct search *search) {
   struct task task = {conclude_planned};
   struct planned_run *run = &task.run;
-  if (!strategy_draw(&search->strategy, next_seed(search), search_time_left_ns(search) - search->overhead_ns,
-                     run)) {
+  const int64_t left_ns =
+      strategy_has_turns(&search->strategy) ? search_turn_time_left_ns(search) : search_time_left_ns(search);
+  if (!strategy_draw(&search->strategy, next_seed(search), left_ns - search->overhead_ns, run)) {
     search->failure = "none of the faults can be injected";
   } else if (search->strategy.variations[run->size] == VARIATION_UNTRIED) {
     launch_trial(search, run->size);

@@ -19,6 +19,7 @@ static bool has_more_runs(const struct search *search) {
   return (search->series.done == 0 && !search->series.jobs.first) ||
          !rotation_has_tried_all(&search->strategy.rotation) ||
          strategy_needs_replacement(&search->strategy) ||
+         (strategy_has_turns(&search->strategy) && search_turn_time_left_ns(search) > 0) ||
          search_time_left_ns(search) >= search->strategy.time_ns + search->overhead_ns;
 }
 
@@ -60,6 +61,7 @@ static int explore(struct search *search) {
   int64_t due_ns = 0;
   bool has_launched = false; /* That leaves the summary as it is. */
   const struct jobs *jobs = &search->series.jobs;
+  search_survey(search);
   if (search->settings->earlier || search->settings->shards > 1)
     strategy_order_episodes(&search->strategy);
   while (stops_count() == 0 && !search->is_finished) {
@@ -115,6 +117,7 @@ void search_end(struct search *search) {
   strategy_free(&search->strategy);
   findings_free(&search->findings);
   bytes_free(&search->undecided);
+  bytes_free(&search->refusal);
   bytes_free(&search->places_path);
   free(search->known_directory);
   free(search->summary_path);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <math.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "harness/campaign/search/kinds.h"
 #include "harness/common/document.h"
@@ -14,9 +15,11 @@
 #define LOAD_MIN_MS 5000
 #define POINTS_MS 25000 /* A shorter run of crash points seldom gets past the commonest places. */
 #define TRIAL_MS 2000
+#define TURN_MS 4000 /* About two faults, for each kind in a turn that several share */
 #define UNHELD_MS                                                                                            \
   3000 /* The least duration of a fault that should cause a failover, without the query `primary` */
 
+#define TURNS_SHARED_MAX 3
 #define STRETCH_STEP 3
 #define STRETCH_MAX 9
 #define RUNS_MIN 5    /* No load is stretched beyond this part of the budget. */
@@ -44,6 +47,8 @@ void strategy_init(struct strategy *strategy, const struct settings *settings) {
   *strategy = (struct strategy){
       .settings = settings, .rotation = rotation_begin(settings), .time_ns = settings->time_ns};
   fault_pool_init(&strategy->pool, settings);
+  turns_init(&strategy->turns, &strategy->pool,
+             settings->seeds ? settings->first_seed : (uint64_t)settings->seed);
   if (!pacing_has_fixed_load(settings))
     strategy->time_ns = usual_load_ns(strategy, RUNS_USUAL);
   for (enum variation i = 0; i < VARIATIONS; i++)
@@ -53,6 +58,7 @@ void strategy_init(struct strategy *strategy, const struct settings *settings) {
 void strategy_free(struct strategy *strategy) {
   fault_pool_free(&strategy->pool);
   rotation_free(&strategy->rotation);
+  turns_free(&strategy->turns);
 }
 
 void planned_run_free(struct planned_run *run) {
@@ -101,6 +107,8 @@ static bool find_faults(const struct strategy *strategy, const struct episode *e
     found->faults = pool_select(pool, episode->substitutes, test);
   if (episode->is_of_named && size != VARIATION_ONE_NODE && !strategy->has_given_up_named)
     found->faults = pool_pending_named(pool);
+  if (episode->is_of_named && size != VARIATION_ONE_NODE && found->faults.count == 0)
+    found->faults = turns_neglected_name(&strategy->turns, pool, strategy->time_ns / 2);
   if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
       (episode->premise && pool_select(pool, episode->premise, test).count == 0) ||
       (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))
@@ -109,6 +117,71 @@ static bool find_faults(const struct strategy *strategy, const struct episode *e
     found->faults.has[i] |= partner.has[i];
   found->faults.count += partner.count;
   return true;
+}
+
+static struct pool_subset faults_of_kind(const struct strategy *strategy, struct pool_subset faults,
+                                         unsigned kind) {
+  const struct pool_subset own = turns_faults(&strategy->pool, kind);
+  for (size_t i = 0; i < strategy->pool.count; i++)
+    if (!own.has[i])
+      pool_subset_remove(&faults, i);
+  return faults;
+}
+
+/* Returns the episode that is made for the turn of one kind, or else that of the named faults. */
+static size_t episode_of_turn(const struct strategy *strategy, unsigned kinds) {
+  size_t named = 0;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
+    struct episode_faults found;
+    if (episodes[i].is_of_named)
+      named = i;
+    if (episodes[i].is_turn && __builtin_popcount(kinds) == 1 &&
+        find_faults(strategy, &episodes[i], VARIATION_NONE, &found) &&
+        faults_of_kind(strategy, found.faults, kinds).count > 0)
+      return i;
+  }
+  return named;
+}
+
+/* Returns the faults from which the turn of a kind chooses: those of its episode, or else those that the user
+ * has named, or else any. A crash point needs settings of its own, so it is the last resort. */
+static struct pool_subset candidates_of_turn(const struct strategy *strategy, unsigned kind) {
+  const struct fault_pool *pool = &strategy->pool;
+  const struct episode *episode = &episodes[episode_of_turn(strategy, kind)];
+  struct episode_faults found;
+  if (episode->is_turn && find_faults(strategy, episode, VARIATION_NONE, &found))
+    return faults_of_kind(strategy, found.faults, kind);
+  struct pool_subset faults = faults_of_kind(strategy, pool_pending_named(pool), kind);
+  if (faults.count > 0)
+    return faults;
+  faults = turns_faults(pool, kind);
+  for (size_t i = 0; i < pool->count; i++)
+    if (fault_is_crash_point(pool->faults[i].fault))
+      pool_subset_remove(&faults, i);
+  return faults.count > 0 ? faults : turns_faults(pool, kind);
+}
+
+/* The run goes on until each fault of its list has taken effect, so it gets one for each kind. A fault on all
+ * nodes cannot miss the one that keeps the data. */
+static struct pool_subset faults_of_turns(const struct strategy *strategy, struct random *random,
+                                          unsigned kinds) {
+  struct pool_subset chosen = {0};
+  for (size_t bit = 0; bit < KINDS_MAX; bit++) {
+    if (!(kinds >> bit & 1))
+      continue;
+    const struct pool_subset candidates = candidates_of_turn(strategy, 1u << bit);
+    size_t best = 0, seen = 0;
+    bool hits_all = false;
+    for (size_t i = 0; i < strategy->pool.count && !hits_all; i++) {
+      hits_all = candidates.has[i] && strategy->pool.faults[i].fault->aim == aim_at_all;
+      if (hits_all || (candidates.has[i] && random_below(random, ++seen) == 0))
+        best = i;
+    }
+    assert(candidates.has[best]);
+    chosen.has[best] = true;
+    chosen.count++;
+  }
+  return chosen;
 }
 
 static bool repeats_finding(const struct strategy *strategy, unsigned kinds) {
@@ -166,11 +239,17 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, s
       pool_subset_remove(faults, i);
 }
 
+static bool is_named(const struct pool_fault *entry) {
+  return entry->named_by != 0;
+}
+
 static void set_follow_ups(const struct strategy *strategy, struct random *random, struct planned_run *run) {
   const struct episode *episode = &episodes[run->episode];
   const struct fault_pool *pool = &strategy->pool;
   const bool is_first = is_first_run(strategy, run->episode);
-  if (run->settings.follow_ups || run->has_crash_points || episode->strikes ||
+  /* A follow-up is of another kind, so in a turn only the user's own faults get one. */
+  const bool is_usual_turn = run->turns != 0 && pool_select(pool, run->settings.nemesis, is_named).count == 0;
+  if (run->settings.follow_ups || run->has_crash_points || episode->strikes || is_usual_turn ||
       (!episode->follow_ups && (is_first || !random_chance(random, FOLLOW_UP_CHANCE))))
     return;
   struct pool_subset faults = pool_select(pool, episode->follow_ups ?: FOLLOW_UPS_USUAL, pool_is_usable);
@@ -211,9 +290,15 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
                        int64_t left_ns, struct planned_run *run) {
   const struct episode *episode = &episodes[run->episode];
   struct settings *settings = &run->settings;
-  struct episode_faults found;
-  const bool is_possible = find_faults(strategy, episode, run->size, &found);
-  assert(is_possible);
+  struct episode_faults found = {0};
+  if (run->turns != 0) {
+    found.faults = faults_of_turns(strategy, random, run->turns);
+  } else {
+    const bool is_possible = find_faults(strategy, episode, run->size, &found);
+    assert(is_possible);
+  }
+  for (size_t i = 0; i < strategy->pool.count; i++)
+    run->has_crash_points |= found.faults.has[i] && fault_is_crash_point(strategy->pool.faults[i].fault);
   if (found.faults.count == 0) {
     run->name = settings->schedule ? "schedule" : "load";
     return;
@@ -240,9 +325,16 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
         (int64_t)fmax(fmin((double)tempo.duration_ns / 1e6, time_ms / 3), 10) * NS_PER_MS;
   if (least_ns > settings->fault_duration_ns)
     settings->fault_duration_ns = least_ns / NS_PER_MS * NS_PER_MS;
-  set_follow_ups(strategy, random, run);
   pool_append_list(&strategy->pool, &found.faults, &run->faults);
   settings->nemesis = (const char *)run->faults.data;
+  set_follow_ups(strategy, random, run);
+  if (pool_kinds(&strategy->pool, &found.faults) & kinds_named("partition"))
+    settings->hold_isolated_ns =
+        strategy->pacing.has_waited_in_vain ? 0 : settings_hold_isolated_ns(strategy->settings);
+  /* The search as a whole must inject each kind, so only a turn waits for its faults. */
+  struct flag_list *allowed = &settings->strict.allowed;
+  if (run->turns == 0 && !episode->is_of_named && allowed->count < FLAG_LIST_MAX)
+    allowed->items[allowed->count++] = "missed-faults";
   settings->nemesis_given = settings->fault_duration_given = true;
   if (!episode->strikes)
     return;
@@ -280,7 +372,7 @@ static size_t choose_episode(const struct strategy *strategy) {
     if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
                                                             pool_kinds(&strategy->pool, &found.strikes)))
       spent_ns *= 3;
-    if (is_idle && (state->needs_replacement || state->goal.state == GOAL_URGENT))
+    if (is_idle && (state->needs_replacement || pacing_is_urgent(&strategy->pacing, &state->goal)))
       return i;
     if (spent_ns + state->turn < least_ns) {
       least_ns = spent_ns + state->turn;
@@ -298,6 +390,7 @@ static int64_t earlier_ns(const struct strategy *strategy, size_t episode) {
 void strategy_order_episodes(struct strategy *strategy) {
   const struct settings *settings = strategy->settings;
   const int64_t shards = settings->shards ?: 1, own = (settings->shard ?: 1) - 1;
+  turns_deal(&strategy->turns, &strategy->pool, own + 1, shards);
   bool is_dealt[STRATEGY_EPISODES];
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
     struct episode_faults found;
@@ -339,7 +432,8 @@ void strategy_append_untried(const struct strategy *strategy, struct bytes *text
 
 bool strategy_needs_replacement(const struct strategy *strategy) {
   const size_t next = choose_episode(strategy);
-  return next < STRATEGY_EPISODES && strategy->episodes[next].needs_replacement;
+  return !strategy_has_turns(strategy) && next < STRATEGY_EPISODES &&
+         strategy->episodes[next].needs_replacement;
 }
 
 const char *strategy_doubtful_episode(const struct strategy *strategy) {
@@ -365,7 +459,7 @@ static void vary(const struct strategy *strategy, struct random *random, struct 
   if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
     *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
   struct episode_faults found;
-  if (is_available(strategy, size) && find_faults(strategy, episode, size, &found) &&
+  if (run->turns == 0 && is_available(strategy, size) && find_faults(strategy, episode, size, &found) &&
       variation_apply(size, &run->settings))
     run->size = size;
   /* The trials were made one by one, so two variations that needed one are not combined. */
@@ -380,16 +474,44 @@ static void set_rate(struct settings *settings, double rate) {
     settings->rate = fmax(rate, ceil(10 * (double)settings->floor / ((double)settings->time_ns / 1e9)));
 }
 
+bool strategy_has_turns(const struct strategy *strategy) {
+  return turns_next(&strategy->turns, &strategy->pool, 1) != 0;
+}
+
+/* Until a run has ended, it is assumed to take as long again as its load. */
+static int64_t usual_run_ns(const struct strategy *strategy) {
+  return strategy->time_ns + (strategy->overhead_ns ?: strategy->time_ns);
+}
+
+int64_t strategy_sufficient_budget_ns(const struct strategy *strategy) {
+  const int64_t step_ns = 30 * NS_PER_S,
+                turns_ns = __builtin_popcount(strategy->turns.asked) * usual_run_ns(strategy);
+  return (MAX(turns_ns, strategy->settings->search_ns) / step_ns + 1) * step_ns;
+}
+
+/* Chooses the kinds whose turn it is. If the time is short, several share a run. A third of it stays in
+ * reserve, for a turn that must be repeated. */
+static void take_turns(const struct strategy *strategy, int64_t left_ns, struct planned_run *run) {
+  const int64_t waiting = __builtin_popcount(turns_next(&strategy->turns, &strategy->pool, KINDS_MAX)),
+                runs = MAX(strategy->settings->jobs, 1) * (left_ns / usual_run_ns(strategy) + 1),
+                usable_runs = MAX(2 * runs / 3, 1), fitting = MAX(left_ns / scaled_ns(strategy, TURN_MS), 1);
+  const int64_t shared = MIN((waiting + usable_runs - 1) / usable_runs, MIN(fitting, TURNS_SHARED_MAX));
+  run->turns = turns_next(&strategy->turns, &strategy->pool, (size_t)shared);
+  run->is_hurried = run->turns != 0 && runs < 3 * waiting;
+}
+
 bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run) {
   static const double rates[] = {0, 0, 1000, 500, 200};
   struct random random;
   random_seed(&random, (uint64_t)seed ^ 0x736561726368);
-  *run = (struct planned_run){.settings = *strategy->settings, .episode = choose_episode(strategy)};
+  *run = (struct planned_run){.settings = *strategy->settings};
+  take_turns(strategy, left_ns, run);
+  run->episode = run->turns != 0 ? episode_of_turn(strategy, run->turns) : choose_episode(strategy);
   if (run->episode == STRATEGY_EPISODES)
     return false;
   const struct episode_state *state = &strategy->episodes[run->episode];
   struct settings *settings = &run->settings;
-  run->name = episodes[run->episode].name;
+  run->name = run->turns != 0 && episodes[run->episode].is_of_named ? "turn" : episodes[run->episode].name;
   settings->seed = seed;
   run->has_crash_points = text_begins(text_of(episodes[run->episode].faults ?: ""), text_of(CRASH_POINT));
   /* An unsynced file of the first start is one finding, at no place, and would hide all others. */
@@ -400,12 +522,12 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   rotation_choose(&strategy->rotation, run->episode, settings);
   const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
   /* The first run of a workload and a replacement show whether the system works as it is described. */
-  if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement &&
+  if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement && !run->is_hurried &&
       !goal_needs_probe(&state->goal) && !episodes[run->episode].is_of_named)
     vary(strategy, &random, run);
 
   /* Some bugs need a long fault or much data, whatever the situations say. */
-  const int64_t length = episodes[run->episode].length ?: 1;
+  const int64_t length = run->is_hurried ? 1 : episodes[run->episode].length ?: 1;
   int64_t stretch = state->is_blind ? STRETCH_STEP : 1;
   while (state->spent_ns >= strategy->time_ns * length * stretch &&
          length * stretch * STRETCH_STEP <= STRETCH_MAX && random_chance(&random, 0.25))
@@ -414,8 +536,10 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   int64_t wanted_ns = strategy->time_ns * length * stretch;
   if (run->has_crash_points && length > 1 && wanted_ns < scaled_ns(strategy, POINTS_MS))
     wanted_ns = scaled_ns(strategy, POINTS_MS);
+  const int64_t least_ns =
+      MAX(strategy->time_ns, __builtin_popcount(run->turns) * scaled_ns(strategy, TURN_MS));
   if (!pacing_has_fixed_load(settings))
-    settings->time_ns = load_between(strategy->time_ns, wanted_ns, share_ns < left_ns ? share_ns : left_ns);
+    settings->time_ns = load_between(least_ns, wanted_ns, share_ns < left_ns ? share_ns : left_ns);
 
   set_faults(strategy, &random, stretch, left_ns, run);
   const bool is_peak = episodes[run->episode].rate == PEAK_RATE;
@@ -450,6 +574,7 @@ struct settings strategy_trial(const struct strategy *strategy, enum variation v
 void strategy_reserve(struct strategy *strategy, const struct planned_run *run) {
   strategy->episodes[run->episode].running_ns += run->settings.time_ns;
   strategy->runs++;
+  strategy->turns.running |= run->turns;
   rotation_count(&strategy->rotation, run->episode, &run->settings, 1);
 }
 
@@ -457,6 +582,7 @@ void strategy_release(struct strategy *strategy, const struct planned_run *run) 
   assert(strategy->episodes[run->episode].running_ns >= run->settings.time_ns);
   strategy->episodes[run->episode].running_ns -= run->settings.time_ns;
   strategy->runs--;
+  strategy->turns.running &= ~run->turns;
   rotation_count(&strategy->rotation, run->episode, &run->settings, -1);
 }
 
@@ -473,19 +599,23 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   const int exit_code = verdict_result_exit_code(result);
   strategy->runs++;
   rotation_record(&strategy->rotation, run->episode, &run->settings, result, is_conclusive);
+  turns_record(&strategy->turns, &strategy->pool, run->turns, &run->settings, result);
+  strategy->pacing.has_waited_in_vain |=
+      document_integer(json_object_get(result, "evidence"), "awaited_failover_ms", 0) > 0;
   state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;
   const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
                         !has_missed(result, "disk-data");
   state->conclusive += is_conclusive;
   state->covered_ns += is_conclusive ? run->settings.time_ns : 0;
   state->doubts += is_doubt;
-  state->needs_replacement = is_doubt && !state->needs_replacement;
+  /* A turn has its own second try. */
+  state->needs_replacement = is_doubt && !state->needs_replacement && run->turns == 0;
   if (exit_code == EXIT_UNKNOWN && !pacing_has_fixed_load(settings) &&
       strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
       (has_missed(result, "operations") || has_missed(result, "writes")))
     strategy->time_ns =
         load_between(strategy->time_ns, 2 * strategy->time_ns, settings->search_ns / RUNS_MIN);
-  if (episodes[run->episode].is_of_named) {
+  if (episodes[run->episode].is_of_named && run->turns == 0) {
     const size_t pending = pool_pending_named(&strategy->pool).count;
     strategy->has_given_up_named = pending == strategy->pending_named;
     strategy->pending_named = pending;
@@ -499,6 +629,7 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
 
 /* A short search must still reach many episodes. In a long one, loads take two thirds of the time. */
 void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns) {
+  strategy->overhead_ns = overhead_ns;
   if (pacing_has_fixed_load(strategy->settings))
     return;
   strategy->time_ns = load_between(strategy->time_ns, overhead_ns, usual_load_ns(strategy, RUNS_USUAL / 2));

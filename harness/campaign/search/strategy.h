@@ -10,6 +10,7 @@
 #include "harness/campaign/search/pacing.h"
 #include "harness/campaign/search/pool.h"
 #include "harness/campaign/search/rotation.h"
+#include "harness/campaign/search/turns.h"
 #include "harness/campaign/search/variations.h"
 
 #define STRATEGY_HIDING_MAX 64
@@ -19,6 +20,7 @@ struct strategy {
   struct fault_pool pool;
   struct rotation rotation;
   struct pacing pacing;
+  struct turns turns;
   struct episode_state {
     int64_t spent_ns;   /* The sum of its loads; inconclusive ones count twice */
     int64_t running_ns; /* Likewise, of those that have not ended */
@@ -44,6 +46,7 @@ struct strategy {
   size_t pending_named;    /* The size of pool_pending_named() before the last run of those faults */
   bool has_given_up_named; /* Such a run has not made it smaller. */
   int64_t time_ns;         /* The duration of a load that is not stretched */
+  int64_t overhead_ns;     /* The mean time of a run beyond its load; 0 while unknown */
   /* The kinds (kinds.h) of each finding that can hide others. Most runs avoid them. */
   unsigned hiding[STRATEGY_HIDING_MAX];
   size_t hiding_count;
@@ -56,6 +59,8 @@ struct planned_run {
   size_t episode;
   const char *name;
   bool has_crash_points, is_probe;
+  unsigned turns;  /* The kinds whose turn it is */
+  bool is_hurried; /* The time is too short for the usual length of its episode, and for trials. */
   enum variation size, load;
   struct bytes faults, pace, follow_ups;
 };
@@ -82,6 +87,12 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
 
 /* Lengthens the loads if a run takes long to start and end. `overhead_ns` is the mean of that time. */
 void strategy_note_overhead(struct strategy *strategy, int64_t overhead_ns);
+
+/* Returns true if a kind of fault awaits its turn. */
+bool strategy_has_turns(const struct strategy *strategy);
+
+/* Returns a budget in which each kind of fault would get its turn. */
+int64_t strategy_sufficient_budget_ns(const struct strategy *strategy);
 
 /* Returns true once each possible episode has had a run. */
 bool strategy_has_tried_all(const struct strategy *strategy);

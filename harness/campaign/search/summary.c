@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "harness/campaign/search/internal.h"
-#include "harness/cluster/nemesis/availability.h"
 #include "harness/common/document.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/situations/situations.h"
@@ -132,10 +131,6 @@ static bool is_excluded(const struct pool_fault *entry) {
   return !pool_is_allowed(entry) && !pool_was_injected(entry);
 }
 
-static bool is_missed(const struct pool_fault *entry) {
-  return pool_is_usable(entry) && !pool_was_injected(entry);
-}
-
 static bool has_passed(const struct pool_fault *entry) {
   return entry->count_if_valid > 0;
 }
@@ -234,60 +229,13 @@ static json_t *plan_json(const struct search *search) {
                 json_object_get(test, "require"), "fault_every", json_object_get(test, "fault_every"),
                 "nodes", json_object_get(test, "nodes"), "actions", actions, "external", system->external,
                 "reports_primary", system->reports_primary, "mounts", mounts_have_workloads(settings));
+  json_object_set(plan, "allow", json_object_get(test, "allow"));
   json_object_set_new(plan, "continues", json_sprintf("%016" PRIx64, search->continued));
   json_decref(test);
   return plan;
 }
 
 /* ---- The verdict ---- */
-
-static bool is_reached(const struct fault_pool *pool, const json_t *situations, const char *name) {
-  if (text_begins(text_of(name), text_of("fault:")))
-    return pool_select(pool, name + strlen("fault:"), pool_was_injected).count > 0;
-  if (strcmp(name, "all") != 0)
-    return document_boolean(situations_find(situations, name), "reached", false);
-  for (size_t i = 0; i < json_array_size(situations); i++)
-    if (!document_boolean(json_array_get(situations, i), "reached", false) &&
-        !document_boolean(json_array_get(situations, i), "outside_all", false))
-      return false;
-  return pool_select(pool, NULL, is_missed).count == 0;
-}
-
-/* Appends each unmet name of --require and --nemesis. Returns true if there is one, unless another shard may
- * meet it. */
-static bool append_unmet(const struct search *search, const json_t *situations, struct bytes *text) {
-  const struct settings *settings = search->settings;
-  const char *title = settings->shards > 1 ? "Left to assay merge" : "Inconclusive";
-  const struct fault_pool *pool = &search->strategy.pool;
-  const size_t start = text->size;
-  struct words required = {0}, faults = {0};
-  for (size_t i = 0; i < settings->required.count; i++)
-    availability_split(settings->required.items[i], &required);
-  for (size_t i = 0; i < required.count; i++)
-    if (!is_reached(pool, situations, required.items[i]))
-      bytes_append_format(text, " %s: --require %s was not met.", title, required.items[i]);
-  if (settings->nemesis_given && !catalogue_is_swarm(settings->nemesis))
-    availability_split(settings->nemesis, &faults);
-  for (size_t i = 0; i < faults.count; i++)
-    if (pool_select(pool, faults.items[i], pool_was_injected).count == 0)
-      bytes_append_format(text, " %s: no fault of --nemesis %s took effect.", title, faults.items[i]);
-  words_free(&required);
-  words_free(&faults);
-  return text->size > start && settings->shards <= 1;
-}
-
-static void append_rejected(const struct search *search, struct bytes *text) {
-  struct bytes codes = {0};
-  for (size_t i = 0; i < json_array_size(search->series.caveats); i++) {
-    const struct warning_kind *kind =
-        strict_find_kind(document_string(json_array_get(search->series.caveats, i), "code", ""));
-    if (kind)
-      strict_collect(&search->settings->strict, kind, &codes);
-  }
-  if (codes.size > 0)
-    bytes_append_format(text, " --strict rejects runs with these caveats: %s.", (const char *)codes.data);
-  bytes_free(&codes);
-}
 
 /* Appends why the runs cannot add up to a pass, if so. The shares of an unfinished search mean little. */
 static void append_doubt(const struct search *search, struct bytes *text) {
@@ -320,7 +268,6 @@ static json_t *doubt_json(const struct search *search) {
   append_doubt(search, &text);
   if (text.size == 0)
     return NULL;
-  append_rejected(search, &text);
   const bool has_failed =
       search->is_out_of_space ||
       (series->counts[RUN_FAILED] > 0 && (search->failure || series->counts[RUN_FAILED] == series->done));
@@ -343,7 +290,7 @@ static const char *decide(const struct search *search, const json_t *doubt, cons
   if (findings_count_new(&search->findings) > 0 && !search->failure && !search->merged_doubt)
     return "invalid";
   if (!doubt)
-    return append_unmet(search, situations, text) ? "vacuous" : "valid";
+    return search_append_gaps(search, situations, text) ? "vacuous" : "valid";
   bytes_append_format(text, " %s", document_string(doubt, "sentence", ""));
   return result_verdict_name(doubt, NULL);
 }
@@ -377,14 +324,15 @@ static void append_counts(const struct search *search, struct bytes *text) {
     bytes_append_format(text, " Known log errors with several messages: %zu.", broad);
 }
 
-static void append_gaps(const struct search *search, const json_t *situations, struct bytes *text) {
+/* Appends what a reader of a pass must know. */
+static void append_notes(const struct search *search, struct bytes *text) {
   const struct fault_pool *pool = &search->strategy.pool;
   const struct series *series = &search->series;
   const unsigned allowed = kinds_of(pool, NULL, pool_is_allowed),
                  usable = kinds_of(pool, NULL, pool_is_usable);
   const unsigned injected = kinds_of(pool, NULL, pool_was_injected);
   const size_t used = pool_select(pool, NULL, pool_was_injected).count,
-               missed = pool_select(pool, NULL, is_missed).count;
+               missed = pool_select(pool, NULL, pool_is_missed).count;
   if (series->counts[RUN_INVALID] > 0 && series->counts[RUN_VALID] == 0)
     bytes_append_format(text, " No run was valid, so the known findings may hide others.");
   else
@@ -393,38 +341,46 @@ static void append_gaps(const struct search *search, const json_t *situations, s
   for (size_t i = 0; i < json_array_size(remarks); i++)
     bytes_append_format(text, " %s", json_string_value(json_array_get(remarks, i)));
   json_decref(remarks);
+  if (missed > 0)
+    bytes_append_format(text, " %zu of %zu faults took effect.", used, used + missed);
+  append_kinds("Cannot be injected", allowed & ~usable & ~injected & search->strategy.turns.asked, text);
+  if ((allowed | injected) == 0)
+    bytes_append_format(text, " The search had no faults.");
+  for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
+    bytes_append_format(text, " Not tested with %s, which failed its trial.",
+                        document_string(json_array_get(search->failed_variations, i), "name", ""));
+}
+
+/* Returns, as sentences, what a longer or wider search would add. */
+static json_t *advice_json(const struct search *search, const json_t *situations) {
+  const struct fault_pool *pool = &search->strategy.pool;
+  const struct series *series = &search->series;
+  const struct cluster_settings *cluster = &search->settings->cluster;
+  const unsigned allowed = kinds_of(pool, NULL, pool_is_allowed),
+                 injected = kinds_of(pool, NULL, pool_was_injected);
+  struct bytes text = {0};
   if (series->crash_points)
-    bytes_append_format(text, " Crashed at %" PRId64 " of %" PRId64 " places.",
+    bytes_append_format(&text, " Crashed at %" PRId64 " of %" PRId64 " places.",
                         document_integer(series->crash_points, "covered", 0),
                         document_integer(series->crash_points, "seen", 0));
   else if (pool_select(pool, CRASH_POINT, pool_is_allowed).count > 0)
-    bytes_append_format(text, " No crash point was tested.");
+    bytes_append_format(&text, " No crash point was tested.");
   json_t *others = json_array(); /* The sentence above says more than the name of that situation. */
   for (size_t i = 0; i < json_array_size(situations); i++)
     if (!document_is(json_array_get(situations, i), "name", "places"))
       json_array_append(others, json_array_get(situations, i));
-  situations_append_missed(text, "Not exercised in any run", others);
+  situations_append_missed(&text, "Not exercised in any run", others, true);
   json_decref(others);
-  if (missed > 0)
-    bytes_append_format(text, " %zu of %zu faults took effect.", used, used + missed);
-  append_kinds("Not tested", usable & ~injected, text);
-  append_kinds("Cannot be injected", allowed & ~usable & ~injected, text);
-  if ((allowed | injected) == 0)
-    bytes_append_format(text, " The search had no faults.");
-  else if (!search->settings->cluster.system->external)
-    append_kinds("Not selected", kinds_of(pool, "survivable", NULL) & ~allowed & ~injected, text);
-  const struct cluster_settings *cluster = &search->settings->cluster;
+  append_kinds("Not tested", kinds_of(pool, NULL, pool_is_usable) & ~injected, &text);
+  if ((allowed | injected) != 0 && !cluster->system->external)
+    append_kinds("Not selected", kinds_of(pool, "survivable", NULL) & ~allowed & ~injected, &text);
   if (!cluster->system->reports_primary && !cluster->system->external && cluster->nodes > 1 &&
       injected != 0 && !document_boolean(situations_find(situations, "failover"), "reached", false))
-    bytes_append_format(text, " No failover was seen; if the system has a leader, add `questions primary`.");
-  strategy_append_untried(&search->strategy, text);
-  for (size_t i = 0; i < json_array_size(search->failed_variations); i++)
-    bytes_append_format(text, " Not tested with %s, which failed its trial.",
-                        document_string(json_array_get(search->failed_variations, i), "name", ""));
-  for (size_t i = 0, count = json_array_size(series->caveats); i < count; i++)
-    bytes_append_format(text, "%s %s%s", i == 0 ? " Caveats:" : "",
-                        document_string(json_array_get(series->caveats, i), "name", ""),
-                        i + 1 == count ? "." : ",");
+    bytes_append_format(&text, " No failover was seen; if the system has a leader, add `questions primary`.");
+  strategy_append_untried(&search->strategy, &text);
+  json_t *advice = document_text(text.size > 0 ? (const char *)text.data + 1 : "");
+  bytes_free(&text);
+  return advice;
 }
 
 /* Adds what --continue and `assay merge` need. */
@@ -450,7 +406,7 @@ json_t *search_summary(const struct search *search) {
   if (findings_count_new(&search->findings) > 0)
     verdict = "invalid";
   else if (search->series.done > search->inconclusive)
-    append_gaps(search, situations, &sentence);
+    append_notes(search, &sentence);
   pool_append_list(pool, &excluded, &list);
   json_t *summary = series_json(&search->series, "");
   if (mounts_have_workloads(search->settings)) {
@@ -470,6 +426,8 @@ json_t *search_summary(const struct search *search) {
                       json_pack("{s:f, s:f, s:f}", "runs_seconds", (double)search->runs_ns / 1e9,
                                 "load_seconds", (double)search->load_ns / 1e9, "shrinking_seconds",
                                 (double)search->shrinking_ns / 1e9));
+  if (search->series.done > search->inconclusive)
+    json_object_set_new(summary, "advice", advice_json(search, situations));
   json_object_set(summary, "faults_unavailable", search->unavailable);
   if (search->strategy.pacing.failover_ns > 0)
     document_set(summary, "failover_ms", search->strategy.pacing.failover_ns / NS_PER_MS);

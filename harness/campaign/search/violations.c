@@ -57,7 +57,21 @@ static void note_undecided(struct search *search, const json_t *result, unsigned
   judgement_free(&judgement);
 }
 
+/* Most gaps only say that a run tested too little, which later runs make up for. These may each be the one
+ * sign of a rare defect. */
+static void note_suspicious_gaps(struct search *search, const json_t *result) {
+  struct judgement judgement = result_judgement(result);
+  FOR_EACH_ENTRY (entry, &judgement) {
+    if (result_verdict(result) == RUN_VACUOUS && entry->is_essential && search->undecided.size == 0 &&
+        (strcmp(entry->class.text, "rejoin") == 0 || entry->warning == warning_find("unchecked-locks")))
+      bytes_append_format(&search->undecided, "%s See %s.", entry_reason(entry).text,
+                          document_string(result, "run", ""));
+  }
+  judgement_free(&judgement);
+}
+
 void search_note_problems(struct search *search, const json_t *result, unsigned exempt) {
+  note_suspicious_gaps(search, result);
   if (!search->shrinking)
     note_undecided(search, result, exempt);
   const char *error = document_string(result, "error", NULL);

@@ -163,8 +163,7 @@ static json_t *claims_of(struct polled_node *node, struct text value) {
   json_t *claims = claims_parse(value);
   if (!claims && !supervisor->has_reported_answer) {
     char message[300];
-    snprintf(message, sizeof message,
-             "n%zu answered `primary` with %.*s, which counts as false; use " CLAIMS_FORMS, node->index + 1,
+    snprintf(message, sizeof message, "n%zu answered `primary` with %.*s; use " CLAIMS_FORMS, node->index + 1,
              value.size < 80 ? (int)value.size : 80, value.data);
     supervisor->has_reported_answer = true;
     emit(supervisor, json_pack("{s:s, s:o, s:b}", "event", "notice", "message", document_text(message),

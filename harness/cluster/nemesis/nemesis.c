@@ -4,6 +4,8 @@
  * runner and a user at a terminal can drive it:
  *
  *   start          start injecting faults (without --wait, this happens once the cluster is ready)
+ *   finish         end the faults once those of --ask have taken effect, then print {"event":"finished"}
+ *   traffic        with --count-traffic, print {"event":"traffic"}
  *   stop           heal all faults, then print {"event":"healed"}
  *   operations N   report N successful client operations, for faults that trigger on that count
  *   write N TIME   report that node N has acknowledged a write that was invoked at this monotonic time
@@ -26,7 +28,7 @@ struct nemesis_settings {
   int64_t seed, cluster_id;
   struct flag_list paces;
   const char *directory, *pcap, *tls, *required, *workload;
-  bool wait, node_workers;
+  bool wait, node_workers, counts_traffic;
 };
 
 /* State of the nemesis process. */
@@ -73,6 +75,10 @@ static void note_write(struct host *host, const char *arguments) {
 static void execute_command(struct host *host, const char *word) {
   if (strcmp(word, "start") == 0)
     owner_start_faults(host->owner);
+  else if (strcmp(word, "finish") == 0)
+    owner_finish_faults(host->owner);
+  else if (strcmp(word, "traffic") == 0)
+    owner_report_traffic(host->owner);
   else if (strcmp(word, "stop") == 0)
     owner_heal(host->owner);
   else if (strncmp(word, "operations ", 11) == 0)
@@ -153,6 +159,7 @@ static int host_run(void *context) {
                                         .required = settings->required,
                                         .waits = settings->wait,
                                         .poison = true,
+                                        .counts_traffic = settings->counts_traffic,
                                         .node_workers = settings->node_workers,
                                         .event = on_event,
                                         .ended = on_ended,
@@ -186,6 +193,8 @@ static int check(struct nemesis_settings *settings, struct error *error) {
                    ?: fault_list_check(settings->nemesis.families, error);
   if (status == 0 && settings->required)
     status = fault_list_check(settings->required, error);
+  if (status == 0 && settings->nemesis.asked)
+    status = fault_list_check(settings->nemesis.asked, error);
   for (size_t i = 0; i < settings->paces.count && status == 0; i++)
     status = fault_pace_check(settings->paces.items[i], error);
   if (status == 0)
@@ -235,6 +244,7 @@ int nemesis_command(int argc, char **argv) {
       PACE_FLAGS(&s.paces, &s.nemesis.interval_ns, &s.nemesis.duration_ns),
       COMMAND_FLAGS(&s.inject, &s.heal),
       SEQUEL_FLAGS(&s.nemesis.follow_ups, &s.nemesis.until_failover_ns),
+      HOLD_ISOLATED_FLAG(&s.nemesis.hold_isolated_ns),
       PLACE_FLAGS(&s.nemesis.places, &s.nemesis.synced_start),
       {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",
        "lengthen faults on the primary up to this time while they cause no failover (default: never)", 0,
@@ -251,6 +261,10 @@ int nemesis_command(int argc, char **argv) {
        "exit with 2 before starting if one of these faults, or one in --fault-every or the "
        "schedule, is unavailable",
        0, 0},
+      {"ask", FLAG_STRING, &s.nemesis.asked, "FAULTS",
+       "after the command 'finish', go on until each of these has taken effect", 0, 0},
+      {"count-traffic", FLAG_BOOL, &s.counts_traffic, NULL,
+       "report the bytes that each node receives from the others", 0, 0},
       {"history", FLAG_STRING, &s.nemesis.history, "FILE",
        "file in which the faults are recorded (default nemesis.jsonl)", 0, 0},
       {"workload", FLAG_STRING, &s.workload, "NAME", "the workload whose model that file gets", 0, 0},

@@ -1,4 +1,4 @@
-/* admin.c: counts the situations of a rolling upgrade, and of changes of members by commands. */
+/* admin.c: counts the situations of a rolling upgrade, of changes of members, and of nodes that return. */
 #include "harness/judge/situations/internal.h"
 #include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/requested.h"
@@ -76,29 +76,60 @@ static int64_t last_change_ns(const struct timeline *timeline, int32_t node) {
   return last_ns;
 }
 
-/* A node that was left outside answers `primary` just as a follower does. */
+static int64_t last_restart_ns(const struct timeline *timeline, int32_t node) {
+  int64_t last_ns = 0;
+  for (const struct timeline_fault *fault = timeline->faults;
+       fault < timeline->faults + timeline->fault_count; fault++)
+    if (!fault->skipped && timeline_fault_restarts(fault) && (timeline_fault_targets(fault) >> node & 1))
+      last_ns = fault->installed_ns;
+  return last_ns;
+}
+
+enum rejoin { REJOIN_NOT_ASKED, REJOIN_SHOWN, REJOIN_NOT_SHOWN, REJOIN_REFUTED };
+
+/* A node that was left outside refuses requests and answers `primary` just as a follower does. */
+static enum rejoin rejoin_of(const struct run_evidence *evidence, int32_t node) {
+  const struct timeline *timeline = evidence->timeline;
+  char name[16];
+  snprintf(name, sizeof name, "n%d", (int)node);
+  const json_t *follows = json_object_get(timeline->followers, name);
+  if (follows)
+    return json_is_true(follows) ? REJOIN_SHOWN : REJOIN_REFUTED;
+  const int64_t changed_ns = last_change_ns(timeline, node),
+                since_ns = changed_ns ?: last_restart_ns(timeline, node);
+  if (since_ns == 0)
+    return REJOIN_NOT_ASKED;
+  if (timeline->replicas == REPLICAS_EQUAL || has_led_after(timeline, node, since_ns) ||
+      node_served_between(evidence->history, node, since_ns + 1, INT64_MAX))
+    return REJOIN_SHOWN;
+  /* Without a count of its traffic, a response must do after a plain restart. A node without a client of its
+   * own cannot give one. */
+  const bool has_clients = evidence->strength->contacted_nodes >> node & 1;
+  if (changed_ns == 0 && (timeline->all_nodes_responded || !has_clients))
+    return REJOIN_NOT_ASKED;
+  return REJOIN_NOT_SHOWN;
+}
+
 void count_rejoins(struct census *census) {
-  const struct timeline *timeline = census->evidence->timeline;
   const int32_t serving = (int32_t)system_serving_nodes(census->settings->cluster.system,
                                                         (size_t)census->settings->cluster.nodes);
-  struct situation_row row = {0};
+  struct situation_row row = {.is_essential = true};
   struct bytes names = {0};
+  bool is_refuted = false;
   for (int32_t node = 1; node <= serving; node++) {
-    const int64_t since_ns = last_change_ns(timeline, node);
-    if (since_ns == 0)
-      continue;
-    row.minimum++;
-    if (timeline->replicas == REPLICAS_EQUAL || has_led_after(timeline, node, since_ns) ||
-        node_served_between(census->evidence->history, node, since_ns + 1, INT64_MAX))
-      row.count++;
-    else
-      bytes_append_format(&names, "n%d ", (int)node);
+    const enum rejoin rejoin = rejoin_of(census->evidence, node);
+    row.minimum += rejoin != REJOIN_NOT_ASKED;
+    row.count += rejoin == REJOIN_SHOWN;
+    is_refuted |= rejoin == REJOIN_REFUTED;
+    if (rejoin >= REJOIN_NOT_SHOWN)
+      bytes_append_format(&names, "%sn%d", names.size > 0 ? ", " : "", (int)node);
   }
   if (row.minimum > 0)
-    census_add(
-        census, row,
-        "%sneither served nor led after being upgraded or added, and may be outside the cluster; add `questions digest`",
-        names.data ? (const char *)names.data : "");
+    census_add(census, row,
+               "%s may be outside the cluster: after the faults, %s; `questions digest` would decide that",
+               names.data ? (const char *)names.data : "",
+               is_refuted ? "it served nothing, and got far less from the other nodes than before"
+                          : "it neither served nor led");
   bytes_free(&names);
 }
 

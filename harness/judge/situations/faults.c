@@ -19,14 +19,18 @@ static void append_fault(struct bytes *list, size_t index, size_t count, const c
     bytes_append_format(list, " and %zu more", count - index);
 }
 
-static void count_named_fault(void *context, const char *name) {
-  struct census *census = context;
+static void add_named_fault(struct census *census, const char *name, bool is_asked) {
   const struct timeline *timeline = census->evidence->timeline;
   const struct timeline_fault *missed = requested_first_missed(timeline, name);
-  census_add(census,
-             (struct situation_row){(int64_t)requested_count_installed(timeline, name), 1, .part = name},
-             "no %s %s: %s", name, missed && missed->idle ? "took effect" : "occurred",
+  const struct situation_row row = {(int64_t)requested_count_installed(timeline, name), 1, is_asked, name,
+                                    .code = "missed-faults"};
+  census_add(census, row, "no %s %s: %s", name, missed && missed->idle ? "took effect" : "occurred",
              requested_skip_reason(timeline, name));
+}
+
+static void count_named_fault(void *context, const char *name) {
+  struct census *census = context;
+  add_named_fault(census, name, false);
   /* The actions have nothing in common, so one does not stand for another. */
   const struct system_description *system = census->settings->cluster.system;
   for (size_t i = 0; strcmp(name, ACTION) == 0 && i < system->action_count; i++) {
@@ -59,17 +63,21 @@ void count_faults(struct census *census) {
              common ?: (const char *)list.data);
   bytes_free(&list);
   json_decref(missing);
+  for (size_t i = 0; i < json_array_size(timeline->asked); i++)
+    add_named_fault(census, json_string_value(json_array_get(timeline->asked, i)) ?: "?", true);
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    if (is_idle_entry(&timeline->faults[i]))
+      add_named_fault(census, timeline->faults[i].name, true);
   requested_visit(settings, count_named_fault, census);
   for (size_t i = 0; i < timeline->fault_count; i++)
-    if (is_idle_entry(&timeline->faults[i]) ||
-        (timeline->faults[i].skipped && timeline->faults[i].work_began_ns != 0))
+    if (timeline->faults[i].skipped && timeline->faults[i].work_began_ns != 0)
       count_named_fault(census, timeline->faults[i].name);
   for (size_t i = 0; i < census->required.count; i++)
     if (text_begins(text_of(census->required.items[i]), text_of("fault:")))
       count_named_fault(census, census->required.items[i] + strlen("fault:"));
 }
 
-/* An entry without effect is tolerated by default, because a replay repeats those of its original too. */
+/* An entry without effect is tolerated by default if another with the same fault had one. */
 void count_required_faults(struct census *census) {
   const struct timeline *timeline = census->evidence->timeline;
   json_t *unmet = requested_unmet(census->settings, timeline);
@@ -168,13 +176,20 @@ void count_follow_ups(struct census *census) {
                "no fault of --follow-up took effect; it needs random faults, and may need a longer --time");
 }
 
+/* On a single node, any power loss hits all of them. */
+static bool has_all_lost_power(const struct timeline *timeline) {
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    if (timeline_fault_cuts_power(&timeline->faults[i]) && timeline->node_count == 1)
+      return true;
+  return requested_count_installed(
+             timeline, "disk-power-loss-all,crash-point-power-all,crash-point-power-recovery-all") > 0;
+}
+
 /* A system that survives a power loss of all nodes has synced its state. If it synced nothing in $DATA, what
  * it wrote there was something else, such as its messages. */
 void count_disk_data(struct census *census) {
   const struct timeline *timeline = census->evidence->timeline;
-  const bool has_lost_all =
-      requested_count_installed(
-          timeline, "disk-power-loss-all,crash-point-power-all,crash-point-power-recovery-all") > 0;
+  const bool has_lost_all = has_all_lost_power(timeline);
   const size_t faults = requested_count_installed(timeline, "disk," CRASH_POINT);
   int64_t most = census->settings->cluster.system->traits.has_known_reach && faults > 0
                      ? census->settings->cluster.nodes
@@ -187,8 +202,7 @@ void count_disk_data(struct census *census) {
   }
   if (most >= 0)
     census_add(
-        census,
-        (struct situation_row){most, 1, has_lost_all && faults == requested_count_installed(timeline, "all")},
+        census, (struct situation_row){most, 1, has_lost_all},
         "no node %s $DATA during the load, the only place that disk faults reach; make the system keep its state there",
         has_lost_all ? "synced a file in" : "wrote to");
 }

@@ -9,6 +9,7 @@ struct census {
   const struct settings *settings;
   const struct checked *checked; /* Replaces those two for a recorded history */
   struct words required;
+  const struct strictness *strict;
   const char *name, *description; /* Of the situation that is being counted */
   json_t *rows;
 };
@@ -18,6 +19,7 @@ struct situation_row {
   bool is_essential;
   const char *part; /* Follows the name after a colon, as the node in "data-read:n2"; may be NULL */
   bool is_optional; /* `--require all` does not select it. */
+  const char *code; /* A code (base/codes.h) by which --allow accepts all such rows; may be NULL */
 };
 
 /* Adds a row, unless it exists. The format says why the situation was missed, if it was, and what would help.

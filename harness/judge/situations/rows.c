@@ -39,11 +39,12 @@ const json_t *situations_first_essential_miss(const json_t *rows) {
   return NULL;
 }
 
-void situations_append_missed(struct bytes *text, const char *title, const json_t *rows) {
+void situations_append_missed(struct bytes *text, const char *title, const json_t *rows, bool with_advice) {
   const char *last = NULL;
   for (size_t i = 0; i < json_array_size(rows); i++) {
     const json_t *row = json_array_get(rows, i);
-    if (!is_missed(row) || (last && situation_is_within(name_of(row), last)))
+    if (!is_missed(row) || (!with_advice && document_boolean(row, "outside_all", false)) ||
+        (last && situation_is_within(name_of(row), last)))
       continue;
     if (!last)
       bytes_append_format(text, " %s:", title);

@@ -54,7 +54,7 @@ static const struct situation {
     {"file-data", "files that were read back", count_file_data, FILE_DATA},
     {"old-read", "reads after an upgrade of data from before it", count_old_reads, FAULTS | DATA},
     {"mixed-write", "mixes of builds under which a write succeeded, out of all", count_mixed_writes, FAULTS},
-    {"rejoin", "upgraded or emptied nodes that took part again, out of all", count_rejoins, FAULTS},
+    {"rejoin", "nodes that took part again after the faults, out of all", count_rejoins, FAULTS},
     {"spare-lead", "spare nodes that became the primary", count_spare_leads, FAULTS},
     {"second-write", "writes to a key that held data", count_second_writes, DATA | OBJECTS},
     {"removal", "successful operations that remove data", count_removals, FAULTS | DATA | CALLS},
@@ -140,12 +140,16 @@ void census_add(struct census *census, struct situation_row row, const char *for
                    strcmp(census->required.items[i], name) == 0;
   if (is_required && row.minimum == 0)
     row.minimum = 1;
+  if (strict_allows(census->strict, name) || (row.code && strict_allows(census->strict, row.code)))
+    row.is_essential = false;
   json_t *added = json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b}", "name", name, "description",
                             census->description, "count", (json_int_t)row.count, "minimum",
                             (json_int_t)row.minimum, "reached", row.count >= row.minimum, "essential",
                             row.is_essential || is_required, "required", is_required);
   if (row.is_optional)
     json_object_set_new(added, "outside_all", json_true());
+  if (row.code && row.is_essential && !is_required)
+    json_object_set_new(added, "code", json_string(row.code));
   va_list arguments;
   va_start(arguments, format);
   vsnprintf(reason, sizeof reason, format, arguments);
@@ -164,7 +168,8 @@ void census_add_required(struct census *census, const char *situation, const cha
 }
 
 json_t *situations_count(const struct run_evidence *evidence) {
-  struct census census = {evidence, evidence->settings, .rows = json_array()};
+  struct census census = {evidence, evidence->settings, .strict = &evidence->settings->strict,
+                          .rows = json_array()};
   if (!evidence->statistics)
     return census.rows;
   assert(evidence->history && evidence->strength && evidence->traffic);
@@ -181,8 +186,8 @@ json_t *situations_count(const struct run_evidence *evidence) {
   return census.rows;
 }
 
-void situations_judge_recorded(struct checked *checked) {
-  struct census census = {.checked = checked, .rows = json_array()};
+void situations_judge_recorded(struct checked *checked, const struct strictness *strict) {
+  struct census census = {.checked = checked, .strict = strict, .rows = json_array()};
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
     census.name = at->name;
     census.description = at->description;
@@ -196,7 +201,7 @@ void situations_judge_recorded(struct checked *checked) {
     checked_make_vacuous(&checked->result, document_string(missed, "reason", ""));
 }
 
-/* ---- Checking --require ---- */
+/* ---- Checking --require and --allow ---- */
 
 static bool is_row_of(const struct situation *situation, const char *name, const struct settings *settings) {
   if (!situation->name || !situation->count || !situation_is_within(name, situation->name))
@@ -216,9 +221,15 @@ static bool is_row_of(const struct situation *situation, const char *name, const
 }
 
 void situations_add_names(const struct settings *settings, struct words *names) {
-  words_add(names, "all");
+  words_add_all(names, (const char *const[]){"all", REQUIRE_NONE, NULL});
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
     if (at->name && at->count && !(settings && obstacle_to(at, settings)))
+      words_add(names, "%s", at->name);
+}
+
+void situations_add_gap_names(struct words *names) {
+  for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
+    if (at->name)
       words_add(names, "%s", at->name);
 }
 
@@ -266,5 +277,36 @@ int situations_check_required(const struct settings *settings, const struct word
   for (size_t i = 0; i < names.count && status == 0; i++)
     status = check_name(settings, shapes, names.items[i], error);
   words_free(&names);
+  return status;
+}
+
+/* What follows a colon must be a node, a fault or a shape. Whether the run can have it does not matter. */
+static bool is_gap_name(const char *name, const struct words *known) {
+  const char *colon = strrchr(name, ':');
+  if (words_have(known, name) || !colon)
+    return words_have(known, name);
+  char *group = xstrdup(name);
+  group[colon - name] = '\0';
+  const bool is_of_fault = strcmp(group, "fault") == 0 && fault_list_check(colon + 1, NULL) == 0;
+  const bool is_known = is_of_fault || (words_have(known, group) && node_number_of(colon + 1) > 0);
+  free(group);
+  return is_known;
+}
+
+int situations_check_allowed(const struct strictness *strict, const struct words *shapes,
+                             struct error *error) {
+  struct words names = words_of_lists(strict->allowed.items), known = {0};
+  situations_add_gap_names(&known);
+  for (size_t i = 0; i < shapes->count; i++)
+    words_add(&known, "%s", shapes->items[i]);
+  int status = 0;
+  for (size_t i = 0; i < names.count && status == 0; i++)
+    if (!strict_has_name(names.items[i]) && !is_gap_name(names.items[i], &known))
+      status = error_set(
+          error, ERR_BAD_INPUT,
+          "--allow: '%.60s' is neither a code nor a situation; use the name that the gap has in the output (docs/reference/warnings.md)",
+          shown(names.items[i]));
+  words_free(&names);
+  words_free(&known);
   return status;
 }

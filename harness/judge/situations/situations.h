@@ -14,12 +14,18 @@
 json_t *situations_count(const struct run_evidence *evidence);
 
 /* Sets the situations of a recorded history, and makes a pass vacuous if it misses an essential one. */
-void situations_judge_recorded(struct checked *checked);
+void situations_judge_recorded(struct checked *checked, const struct strictness *strict);
 
 /* Returns ERR_BAD_INPUT if --require names a situation that is unknown, or that the settings rule out.
  * `shapes` has the names that the workloads add. */
 int situations_check_required(const struct settings *settings, const struct words *shapes,
                               struct error *error);
+
+/* Returns ERR_BAD_INPUT if --allow has a name that is neither a code nor a situation. */
+int situations_check_allowed(const struct strictness *strict, const struct words *shapes,
+                             struct error *error);
+/* Adds the names of the table, which --allow accepts. */
+void situations_add_gap_names(struct words *names);
 
 /* These add names that --require accepts: those of the table that apply to `settings` (all if NULL), and
  * those of a workload. */
@@ -36,8 +42,8 @@ bool situation_is_within(const char *name, const char *group);
 /* Returns the first essential row that was missed, or NULL. */
 const json_t *situations_first_essential_miss(const json_t *rows);
 
-/* Appends " TITLE: failover, …." if any row was missed. */
-void situations_append_missed(struct bytes *text, const char *title, const json_t *rows);
+/* Appends " TITLE: failover, …." if any row was missed. Some only advise another model. */
+void situations_append_missed(struct bytes *text, const char *title, const json_t *rows, bool with_advice);
 
 /* Adds the rows of one run to those of a series. */
 void situations_add_up(json_t *total, const json_t *rows);

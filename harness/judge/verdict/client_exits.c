@@ -51,6 +51,7 @@ bool judge_client_exits(const struct run_evidence *evidence, struct judgement *j
     const char *line = document_string(exit, "line", "");
     struct entry *entry = is_allowed ? add_caveat(judgement, "client exits", "The")
                                      : add_doubt(judgement, CLASS_CLIENT_EXIT, "Unknown: the");
+    entry->warning = warning_find("client-exits");
     entry_append(entry, " client of %s died on a request (%s) at %.3f s, while no fault was active",
                  document_string(exit, "node", "?"), document_string(exit, "reason", "?"),
                  (double)at_ns / 1e9);

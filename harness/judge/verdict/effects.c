@@ -33,15 +33,17 @@ static struct served served_between(const struct history *history, int64_t from_
 }
 
 /* A pause takes a moment to reach every thread, so only the second half of a fault counts. A client that
- * fails over silently has its results recorded at its own node, which then seems to serve. */
+ * fails over silently has its results recorded at its own node, which then seems to serve. Only the server's
+ * socket can then confirm the stop. */
 static struct aim_number review_stop(const struct history *history, const struct timeline *timeline,
-                                     struct timeline_fault *fault) {
+                                     const struct timeline_fault *fault) {
   const unsigned targets = timeline_fault_targets(fault), all = (2u << timeline->node_count) - 2;
   const int64_t middle_ns = fault->installed_ns / 2 + fault->heal_began_ns / 2;
   const bool has_served = served_between(history, middle_ns, fault->heal_began_ns).writes & targets;
   const bool is_certain =
       (timeline->oks > 0 && timeline->named_oks == timeline->oks) || (targets & all) == all;
-  fault->doubtful = has_served && !is_certain && !json_object_get(fault->evidence, "servers_missed");
+  if (has_served && !is_certain && !json_object_get(fault->evidence, "servers_missed"))
+    return (struct aim_number){"served_unconfirmed", 1};
   return (struct aim_number){"served_while_down", has_served && is_certain};
 }
 
@@ -49,7 +51,7 @@ static struct aim_number review_stop(const struct history *history, const struct
  * after.
  */
 static struct aim_number review_old_build(const struct history *history, const struct timeline *timeline,
-                                          struct timeline_fault *fault) {
+                                          const struct timeline_fault *fault) {
   const struct timeline_fault *previous = timeline_last_fault(timeline, fault->installed_ns - 1),
                               *next = timeline_next_fault(timeline, fault->healed_ns + 1);
   const unsigned targets = timeline_fault_targets(fault);
@@ -60,7 +62,6 @@ static struct aim_number review_old_build(const struct history *history, const s
                                         next && next->healed_ns ? next->healed_ns : INT64_MAX)
                              .any;
   const bool may_be_standby = !(targets & during) && !(targets & before & after);
-  fault->doubtful = may_be_standby && json_object_get(fault->evidence, "programs_unchanged");
   return (struct aim_number){"old_build_served", (targets & during) || may_be_standby};
 }
 
@@ -107,8 +108,9 @@ static bool is_idle_like(const struct timeline_fault *fault, const struct timeli
   return fault->idle && other->idle && strcmp(fault->reason, other->reason) == 0;
 }
 
-void effects_add_caveats(const struct timeline *timeline, struct judgement *judgement) {
-  const struct timeline_fault *doubtful = NULL, *same_program = NULL, *standby = NULL;
+void effects_add_caveats(const struct timeline *timeline, bool has_two_versions,
+                         struct judgement *judgement) {
+  const struct timeline_fault *same_program = NULL;
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     /* The end of the load usually finds a crash point still waiting. */
@@ -124,26 +126,15 @@ void effects_add_caveats(const struct timeline *timeline, struct judgement *judg
     if (is_first)
       add_caveat(judgement, class, "%s had no effect (%s%s on %s): %s.", quantity_of(count, "fault").text,
                  count > 1 ? "such as " : "", fault->name, fault->targets, fault->reason);
-    if (fault->doubtful && catalogue_find(fault->name)->kind == FAULT_OLD_BUILD)
-      standby = fault;
-    else if (fault->doubtful && !doubtful)
-      doubtful = fault;
     if (timeline_fault_counts(fault) && document_number(fault->evidence, "programs_unchanged", 0) > 0)
       same_program = fault;
   }
-  if (same_program)
-    add_caveat(
-        judgement, "unconfirmed builds",
-        "With --old, %s ran the same executable with the same arguments, so no other build was tested unless the server reads the variable itself.",
-        same_program->targets);
-  else if (standby)
-    add_caveat(
-        judgement, "unconfirmed builds",
-        "The old build ran on %s but served no request, as a standby may; see in its log whether it replicated.",
-        standby->targets);
-  if (doubtful)
-    add_caveat(
-        judgement, "unconfirmed faults",
-        "Clients of %s could write during %s, so they failed over or it missed the server; report `node` in each response to decide that.",
-        doubtful->targets, doubtful->name);
+  /* A server may read the variable of --old itself, which only its version can confirm. */
+  if (same_program && !has_two_versions)
+    entry_say(
+        add_caveat(
+            judgement, "unconfirmed builds",
+            "With --old, %s ran the same executable with the same arguments, so no other build may have run.",
+            same_program->targets),
+        "If the server reads the variable itself, let the key `version` print the build.");
 }

@@ -12,7 +12,7 @@
 void effects_review(const struct history *history, struct timeline *timeline);
 
 /* Adds the caveats about both. */
-void effects_add_caveats(const struct timeline *timeline, struct judgement *judgement);
+void effects_add_caveats(const struct timeline *timeline, bool has_two_versions, struct judgement *judgement);
 
 /* Returns a kill that missed a server, beside which the node's next process then failed, or NULL. */
 const struct timeline_fault *effects_find_double_start(const struct timeline *timeline);

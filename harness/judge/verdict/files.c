@@ -74,14 +74,17 @@ static bool relies_on_locks(enum mount_workload workload) {
   return workload == MOUNT_APPEND || workload == MOUNT_OVERWRITE;
 }
 
-const char *files_describe_limit(const struct run_evidence *evidence) {
-  const enum mount_workload workload = mounts_workload(evidence->settings);
-  const unsigned omitted = mounts_omitted(evidence->settings, evidence->timeline->probe);
+static const char *describe_omission(enum mount_workload workload, unsigned omitted) {
   if (relies_on_locks(workload) && (omitted & PART_FCNTL))
     return "without fcntl locks, so the clients took turns on each file";
   if (workload == MOUNT_POSIX && omitted >> POSIX_REPLACE & 1)
     return "without replace, so only link could give a file contents";
   return NULL;
+}
+
+const char *files_describe_limit(const struct run_evidence *evidence) {
+  return describe_omission(mounts_workload(evidence->settings),
+                           mounts_omitted(evidence->settings, evidence->timeline->probe));
 }
 
 static void append_violation(const struct run_evidence *evidence, enum mount_workload workload,
@@ -118,12 +121,15 @@ bool judge_file_workload(const struct run_evidence *evidence, struct judgement *
   }
   if (entry)
     append_violation(evidence, workload, entry);
-  if (files_describe_limit(evidence))
-    add_caveat(judgement, workload == MOUNT_POSIX ? "no replace" : "no locks", "The load ran %s.",
-               files_describe_limit(evidence));
+  /* What the user has left out was not asked for. */
+  if (files_describe_limit(evidence) && !describe_omission(workload, mounts_omitted(settings, NULL)))
+    add_caveat(judgement, workload == MOUNT_POSIX ? "no replace" : "no locks",
+               "The load ran %s; if the mount is meant to lack that, use --leave-out %s.",
+               files_describe_limit(evidence), workload == MOUNT_POSIX ? "replace" : "fcntl");
   if (workload == MOUNT_OVERWRITE && consistency_is_weak(settings->consistency))
     add_caveat(judgement, "unchecked size", "This level does not check the size from fstat.");
   add_gap(judgement, "other workloads", "this covers only the workload %s; --for runs the others too.",
-          settings->workload);
+          settings->workload)
+      ->is_advice = true;
   return false;
 }

@@ -220,10 +220,6 @@ bool judge_leaders(const struct run_evidence *evidence, struct judgement *judgem
         judgement, "several primaries",
         "Several nodes are primaries even without a fault, so Assay cannot tell which replaces or competes with which; if they lead shards, " HOW_TO_NAME_GROUPS
         ".");
-  for (size_t i = 0; i < json_array_size(timeline->notices); i++)
-    if (json_object_get(json_array_get(timeline->notices, i), "bad_answer"))
-      add_caveat(judgement, "malformed role", "%s.",
-                 document_string(json_array_get(timeline->notices, i), "message", "?"));
   bool has_terms = false;
   for (size_t i = 0; i < timeline->leadership_count; i++)
     has_terms |= timeline->leaderships[i].group && timeline->leaderships[i].group_term >= 0;
@@ -236,10 +232,10 @@ bool judge_data(const struct run_evidence *evidence, struct judgement *judgement
       data->loss[0] ? add_violation(judgement, NULL, "Lost file data: %s.", data->loss) : NULL;
   if (!settings_writes_data(evidence->settings) || data->clients != evidence->settings->client_processes)
     return false;
-  entry = entry_say(entry ?: judgement_add(judgement, data->unread > 0 ? IS_CAVEAT : IS_HELD, NULL),
-                    "Files with data: %s intact, %s lost, %s unread.", COUNT_TEXT(data->intact),
-                    COUNT_TEXT(data->lost), COUNT_TEXT(data->unread));
-  if (entry->status == IS_CAVEAT)
-    entry->warning = &warning_kinds[WARNING_FAILED_FINAL_READS];
+  /* The situation file-data reports unread files. */
+  if (entry || data->unread == 0)
+    entry_say(entry ?: judgement_add(judgement, IS_HELD, NULL),
+              "Files with data: %s intact, %s lost, %s unread.", COUNT_TEXT(data->intact),
+              COUNT_TEXT(data->lost), COUNT_TEXT(data->unread));
   return false;
 }

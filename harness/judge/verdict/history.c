@@ -1,5 +1,4 @@
 /* history.c: the findings on what the clients saw, in the history and in the probe before it. */
-#include "base/operations/models.h"
 #include "harness/check/explanation.h"
 #include "harness/check/focus.h"
 #include "harness/check/losses/losses.h"
@@ -120,7 +119,7 @@ bool judge_probe(const struct run_evidence *evidence, struct judgement *judgemen
   for (size_t i = 0; probe_finding(evidence->timeline->probe, i, &finding); i++)
     if (finding.result == PROBE_WORKS)
       add_caveat(judgement, finding.shape, "The probe found that %s.", finding.message)->warning =
-          strict_find_kind("probe-remark");
+          warning_find("probe-remark");
   return evidence->timeline->probe != NULL;
 }
 
@@ -148,7 +147,6 @@ static void describe_pass(const struct run_evidence *evidence, bool is_lead, str
 
 bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct check_result *check = evidence->check;
-  const struct consistency level = evidence->settings->consistency;
   const bool is_lead = judgement_lead(judgement) == NULL;
   if (check && check->verdict == VERDICT_VACUOUS)
     add_gap(judgement, NULL, "%s", check->explanation)->is_essential = true;
@@ -157,15 +155,18 @@ bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement
   struct entry *entry = judgement_add(judgement, IS_HELD, NULL);
   describe_pass(evidence, is_lead, entry);
   entry_say(entry, "%s", check->weaker.findings ?: "");
-  /* After an unknown outcome, the history lets all locks of that client lapse (workloads/leases.h). */
-  if (model_traits(text_of(evidence->settings->cluster.system->model))->kind == OBJECT_LOCK &&
-      evidence->statistics->info > 0)
-    add_caveat(
-        judgement, "unchecked locks",
-        "Not checked: whether a client keeps its locks after an unknown outcome, so a server that forgets them in a crash can pass.");
+  return false;
+}
+
+/* The situations of a run cover the warnings of other levels. */
+bool judge_warnings(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct check_result *check = evidence->check;
+  const struct consistency level = evidence->settings->consistency;
+  if (!check || check->verdict != VERDICT_VALID ||
+      !(consistency_is_invariant(level) || consistency_is_of_transactions(level)))
+    return false;
   for (size_t i = 0; i < check->warnings.count; i++)
-    if (consistency_is_invariant(level) || consistency_is_of_transactions(level))
-      add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i])
-          ->warning = &warning_kinds[check->warnings.codes[i]];
+    add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i])->warning =
+        &warning_kinds[check->warnings.codes[i]];
   return false;
 }

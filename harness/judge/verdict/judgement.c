@@ -36,7 +36,7 @@ struct entry *judgement_add(struct judgement *judgement, enum entry_status statu
   struct entry *entry = &judgement->entries[judgement->count++];
   *entry = (struct entry){judgement->check, status, .text = xstrdup(""), .detail = xstrdup("")};
   snprintf(entry->class.text, sizeof entry->class.text, "%s", class ?: usual ?: "violation");
-  entry->warning = status == IS_CAVEAT ? strict_find_kind(entry->class.text) : NULL;
+  entry->warning = status == IS_CAVEAT ? warning_find(entry->class.text) : NULL;
   return entry;
 }
 
@@ -45,6 +45,7 @@ void judgement_copy(struct judgement *judgement, const struct entry *entry) {
   struct entry *copy =
       entry_say(judgement_add(judgement, entry->status, entry->class.text), "%s", entry->text);
   entry_say(copy, "%s", entry->detail)->is_essential = entry->is_essential;
+  copy->is_advice = entry->is_advice;
   copy->warning = entry->warning;
 }
 
@@ -91,6 +92,13 @@ struct entry *judgement_find(const struct judgement *judgement, enum check check
 
 /* ---- The verdict and the sentence ---- */
 
+enum line_kind entry_kind(const struct entry *entry) {
+  assert(entry->status != IS_HELD);
+  if (entry->status == IS_VIOLATED)
+    return LINE_VIOLATION;
+  return entry->status == IS_UNDECIDED || entry->is_essential ? LINE_GAP : LINE_NOTE;
+}
+
 enum run_class entry_verdict(const struct entry *entry) {
   if (entry->status == IS_UNDECIDED)
     return entry->check == CHECK_HARNESS ? RUN_FAILED : RUN_UNKNOWN;
@@ -107,18 +115,21 @@ struct entry *judgement_lead(const struct judgement *judgement) {
   return lead;
 }
 
-void judgement_reject_caveats(struct judgement *judgement, const struct strictness *strict) {
-  judgement->check = CHECK_SITUATIONS;
-  struct bytes codes = {0}, reason = {0};
-  FOR_EACH_ENTRY (entry, judgement)
-    if (entry->status == IS_CAVEAT)
-      strict_collect(strict, entry->warning ?: &warning_kinds[WARNING_PARTIAL_CHECK], &codes);
-  if (codes.size > 0) {
-    strict_append_reason(&reason, &codes);
-    add_gap(judgement, "strict", "%s.", (const char *)reason.data)->is_essential = true;
+void judgement_apply_codes(struct judgement *judgement, const struct strictness *strict) {
+  /* Wrong data that the history has already shown must not become a second finding. */
+  const bool has_wrong_data = judgement_find(judgement, CHECK_HISTORY, IS_VIOLATED) != NULL;
+  FOR_EACH_ENTRY (entry, judgement) {
+    if (entry->status != IS_CAVEAT || !entry->warning) /* One from an older result may have no code. */
+      continue;
+    const enum line_kind kind = strict_kind_of(strict, entry->warning);
+    if (kind == LINE_VIOLATION && !has_wrong_data)
+      entry->status = IS_VIOLATED;
+    entry->is_essential = kind == LINE_GAP;
+    if (entry->is_essential)
+      entry_say(entry, "%s--allow %s accepts this gap.",
+                entry->warning->line == LINE_UNCHECKED ? "--strict rejects that; " : "",
+                entry->warning->code);
   }
-  bytes_free(&codes);
-  bytes_free(&reason);
 }
 
 /* Appends the classes of the entries with `status`, other than that of `lead`. Appends only their number if
@@ -130,7 +141,7 @@ static void append_classes(const struct judgement *judgement, const struct entry
   struct bytes list = {0};
   int64_t count = 0;
   FOR_EACH_ENTRY (entry, judgement)
-    if (entry->status == status && strcmp(entry->class.text, lead->class.text) != 0)
+    if (entry->status == status && !entry->is_advice && strcmp(entry->class.text, lead->class.text) != 0)
       bytes_append_format(&list, "%s%s", count++ > 0 ? ", " : "", entry->class.text);
   if (count > 0)
     bytes_append_format(tail, "; %s: %s", titles[status],
@@ -157,7 +168,7 @@ struct sentence judgement_sentence(const struct judgement *judgement) {
   FOR_EACH_ENTRY (entry, judgement)
     caveats += entry->status == IS_CAVEAT;
   if (verdict == RUN_VALID && caveats > 0)
-    bytes_append_format(&tail, "; %s", quantity_of(caveats, "caveat").text);
+    bytes_append_format(&tail, "; %s", quantity_of(caveats, "note").text);
   append_classes(judgement, lead, verdict == RUN_VALID ? IS_UNEXERCISED : IS_VIOLATED,
                  text.size < SENTENCE_MAX ? SENTENCE_MAX - text.size : 0, &tail);
   bytes_append_format(&tail, ".");
@@ -179,6 +190,25 @@ struct sentence judgement_sentence(const struct judgement *judgement) {
   return sentence;
 }
 
+static json_t *entry_json(const struct entry *entry) {
+  static const char *const kinds[] = {
+      [LINE_VIOLATION] = "violation", [LINE_GAP] = "gap", [LINE_NOTE] = "note"};
+  json_t *object = json_pack("{s:s, s:s, s:s*, s:o, s:o}", "check", check_names[entry->check], "status",
+                             status_names[entry->status], "kind",
+                             entry->status == IS_HELD ? NULL : kinds[entry_kind(entry)], "class",
+                             document_text(entry->class.text), "text", document_text(entry->text));
+  if (*entry->detail)
+    json_object_set_new(object, "detail", document_text(entry->detail));
+  if (entry->is_essential)
+    json_object_set_new(object, "essential", json_true());
+  if (entry->is_advice)
+    json_object_set_new(object, "advice", json_true());
+  if (entry->warning)
+    json_object_update_new(object, json_pack("{s:s, s:b}", "code", entry->warning->code, "weakens",
+                                             entry->warning->line != LINE_NOTE));
+  return object;
+}
+
 void judgement_conclude(struct judgement *judgement, json_t *result) {
   const struct entry *lead = judgement_lead(judgement);
   assert(lead);
@@ -187,14 +217,7 @@ void judgement_conclude(struct judgement *judgement, json_t *result) {
   const char *violation = check_names[lead->check == CHECK_FEATURE ? CHECK_HISTORY : lead->check];
   json_t *findings = json_array();
   FOR_EACH_ENTRY (entry, judgement)
-    json_array_append_new(findings,
-                          json_pack("{s:s, s:s, s:o, s:o, s:o*, s:o*, s:s*, s:o*}", "check",
-                                    check_names[entry->check], "status", status_names[entry->status], "class",
-                                    document_text(entry->class.text), "text", document_text(entry->text),
-                                    "detail", *entry->detail ? document_text(entry->detail) : NULL,
-                                    "essential", entry->is_essential ? json_true() : NULL, "code",
-                                    entry->warning ? entry->warning->code : NULL, "weakens",
-                                    entry->warning ? json_boolean(entry->warning->weakens) : NULL));
+    json_array_append_new(findings, entry_json(entry));
   json_object_update_new(result,
                          json_pack("{s:s?, s:o, s:s?, s:o}", "verdict",
                                    verdict == RUN_FAILED ? NULL : run_class_names[verdict], "sentence",

@@ -57,9 +57,10 @@ const char *class_message(const char *class);
 struct entry {
   enum check check;
   enum entry_status status;
-  bool is_essential;                  /* The run is vacuous, because this was not exercised. */
+  bool is_essential;                  /* It is a gap that makes the run vacuous. */
+  bool is_advice;                     /* It only says how to make the test stronger. */
   struct class_name class;            /* The same in all runs with this finding */
-  const struct warning_kind *warning; /* Of a caveat; NULL for other entries, and in some older results */
+  const struct warning_kind *warning; /* Its code, or NULL */
   char *text, *detail;                /* One sentence, and further ones or "" */
 };
 
@@ -92,14 +93,16 @@ struct entry *entry_append(struct entry *entry, const char *format, ...)
 /* Returns the first such entry, or NULL. */
 struct entry *judgement_find(const struct judgement *judgement, enum check check, enum entry_status status);
 
+/* Returns whether the entry is a violation, a gap or a note. It must not be a check that held. */
+enum line_kind entry_kind(const struct entry *entry);
 /* Returns the best verdict that a run with the entry can have. */
 enum run_class entry_verdict(const struct entry *entry);
 /* Returns the entry that decides the verdict: the first of the worst. A pass needs a history that held, so
  * the result may be NULL. */
 struct entry *judgement_lead(const struct judgement *judgement);
 
-/* Makes a pass vacuous if --strict rejects one of its caveats. */
-void judgement_reject_caveats(struct judgement *judgement, const struct strictness *strict);
+/* Gives each caveat the kind of its code, so that it may become a gap or a violation. */
+void judgement_apply_codes(struct judgement *judgement, const struct strictness *strict);
 
 /* Returns the lead's text as one line, with a mention of the other findings. */
 struct sentence {

@@ -9,7 +9,6 @@
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
 
-#define CLIENT_EXITS_WARNING 10
 #define UNKNOWNS_WARNING 100
 
 static struct class_name class_with(const char *title, const char *detail) {
@@ -296,6 +295,8 @@ bool judge_situations(const struct run_evidence *evidence, struct judgement *jud
       entry_append(entry, "%s is required and was not exercised: ", name);
     entry_append(entry, "%s%s", reason, *reason && reason[strlen(reason) - 1] == '.' ? "" : ".")
         ->is_essential = is_essential;
+    entry->is_advice = !is_essential && document_boolean(row, "outside_all", false);
+    entry->warning = warning_find(document_string(row, "code", ""));
   }
   return json_array_size(rows) > 0 && !group;
 }
@@ -303,10 +304,11 @@ bool judge_situations(const struct run_evidence *evidence, struct judgement *jud
 bool judge_clients(const struct run_evidence *evidence, struct judgement *judgement) {
   const json_t *result = evidence->result, *strength = json_object_get(result, "evidence"),
                *silent = json_object_get(strength, "nodes_not_serving"), *counts;
-  const int64_t exits = document_integer(strength, "client_exits", 0);
   const bool is_live = document_boolean(result, "live", false);
   const char *function;
-  if (is_live && json_object_get(result, "system") && json_array_size(silent) > 0 &&
+  /* The situation `rejoin` says more about the same nodes. */
+  const bool has_rejoin = situations_find(json_object_get(result, "situations"), "rejoin") != NULL;
+  if (is_live && json_object_get(result, "system") && json_array_size(silent) > 0 && !has_rejoin &&
       !document_boolean(strength, "all_nodes_responded", false)) {
     struct entry *entry =
         add_caveat(judgement, "silent nodes", "No request was served at the end of the run by");
@@ -315,11 +317,6 @@ bool judge_clients(const struct run_evidence *evidence, struct judgement *judgem
     entry_append(entry,
                  "; Assay cannot distinguish a follower that refuses requests from a node that is dead.");
   }
-  if (exits >= CLIENT_EXITS_WARNING)
-    add_caveat(
-        judgement, "client exits",
-        "%s operations have an unknown outcome because a client exited, and each can hide a bug; make the client return \"fail\" when it sent nothing.",
-        COUNT_TEXT(exits));
   json_object_foreach(json_object_get(result, "per_operation"), function, counts) {
     if (is_live && document_integer(counts, "unknown_since_ok", 0) >= UNKNOWNS_WARNING)
       add_caveat(judgement, class_with("stopped function", function).text,

@@ -1,4 +1,4 @@
-/* mounts.c: says what weakens the verdict of a run on mounted file systems. */
+/* mounts.c: the findings that only a run on mounted file systems has. */
 #include "base/operations/mounts.h"
 #include "harness/judge/errors.h"
 #include "harness/judge/verdict/internal.h"
@@ -58,7 +58,7 @@ bool judge_mounts(const struct run_evidence *evidence, struct judgement *judgeme
         omitted, omitted == 1 ? "rename counts" : "renames count");
   if (corrupt > 0)
     add_caveat(judgement, "corrupt reads",
-               "%s returned corrupt contents, for which a cached file size is one possible cause",
+               "%s returned contents that no write stored; a cached file size is one possible cause",
                quantity_of((int64_t)corrupt, "read").text);
   if (listings > 0)
     add_caveat(judgement, "wrong listings", "%s repeated or omitted an entry",

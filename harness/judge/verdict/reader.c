@@ -41,7 +41,8 @@ struct judgement result_judgement(const json_t *result) {
     entry_say(entry, "%s", document_string(one, "text", ""));
     entry_say(entry, "%s", document_string(one, "detail", ""));
     entry->is_essential = document_boolean(one, "essential", false);
-    entry->warning = strict_find_kind(document_string(one, "code", "")) ?: entry->warning;
+    entry->is_advice = document_boolean(one, "advice", false);
+    entry->warning = warning_find(document_string(one, "code", "")) ?: entry->warning;
   }
   if (judgement_lead(&judgement) && entry_verdict(judgement_lead(&judgement)) == result_verdict(result))
     return judgement;

@@ -18,11 +18,18 @@ struct reason {
 struct reason entry_reason(const struct entry *entry);
 struct reason result_reason(const json_t *result);
 
-/* Returns a line for each finding down to the status `last` that the sentence does not state in full.
- * IS_VIOLATED gives only the further violations. The lines are escaped for a terminal. The caller frees them.
- */
-char *result_remarks(const json_t *result, enum entry_status last, const char *indent);
-void result_print_remarks(FILE *out, const json_t *result, enum entry_status last, const char *indent);
+/* Each of these also has the lines of those before it. */
+enum remarks {
+  REMARKS_OF_VIOLATIONS,
+  REMARKS_OF_GAPS,
+  REMARKS_WITH_CODES, /* Adds the notes that have a code, and the checks that held */
+  REMARKS_ALL,        /* Adds the reasons for missed situations, and advice */
+};
+
+/* Returns a line for each such finding that the sentence does not state in full. The lines are escaped for a
+ * terminal. The caller frees them. */
+char *result_remarks(const json_t *result, enum remarks wanted, const char *indent);
+void result_print_remarks(FILE *out, const json_t *result, enum remarks wanted, const char *indent);
 
 /* Counts a run's caveats and undecided checks in the array `total`, by class. Returns true if one was new. */
 bool caveats_add_up(json_t *total, const json_t *result);

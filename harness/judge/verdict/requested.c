@@ -4,6 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/settings/asked.h"
+
+#define FAULTS_LISTED_MAX 3
+
 /* -- Words of a fault list: families, faults and mixes --------------------------------------------------- */
 
 static const char *mix_of(const char *word) {
@@ -161,6 +165,7 @@ const char *requested_skip_reason(const struct timeline *timeline, const char *w
 struct timeline_search {
   const struct timeline *timeline;
   json_t *found;
+  const struct settings *settings;
 };
 
 static void note_missing(void *context, const char *word) {
@@ -203,8 +208,11 @@ static bool counts_for(const char *word, const struct timeline_fault *fault) {
 
 static void note_lacking(void *context, const char *word) {
   const struct timeline_search *search = context;
-  if (requested_count_installed(search->timeline, word) > 0)
+  if (requested_count_installed(search->timeline, word) > 0 || asked_is_waived(search->settings, word))
     return;
+  for (size_t i = 0; i < json_array_size(search->found); i++)
+    if (document_is(json_array_get(search->found, i), "fault", word))
+      return;
   for (size_t i = 0; i < search->timeline->fault_count; i++) {
     const struct timeline_fault *fault = &search->timeline->faults[i];
     if (!fault->lacking || fault->schedule_entry != 0 || !counts_for(word, fault))
@@ -216,7 +224,7 @@ static void note_lacking(void *context, const char *word) {
 }
 
 json_t *requested_unmet(const struct settings *settings, const struct timeline *timeline) {
-  struct timeline_search search = {timeline, json_array()};
+  struct timeline_search search = {timeline, json_array(), settings};
   for (size_t i = 0; i < timeline->fault_count; i++) {
     const struct timeline_fault *fault = &timeline->faults[i];
     if (fault->schedule_entry != 0 && !fault->optional &&
@@ -225,11 +233,43 @@ json_t *requested_unmet(const struct settings *settings, const struct timeline *
                             json_pack("{s:s, s:I, s:s}", "fault", fault->name, "entry",
                                       (json_int_t)fault->schedule_entry, "reason", full_reason(fault)));
   }
-  /* Default faults are not required. If one is unavailable, the run only prints a notice at its start. A
-   * swarm requires none of its faults in particular. */
-  if (settings->nemesis_given)
+  /* A refusal before the start has the name that asked for the fault. */
+  for (size_t i = 0; i < timeline->fault_count; i++)
+    if (document_string(timeline->faults[i].event, "requested", NULL))
+      note_lacking(&search, document_string(timeline->faults[i].event, "requested", NULL));
+  /* Only an attempt shows some lacks. A swarm requires none of its faults in particular. */
+  if (settings->nemesis_given && !strict_allows(&settings->strict, "unavailable-faults"))
     each_word(catalogue_is_swarm(settings->nemesis) ? "swarm" : settings->nemesis, true, note_lacking,
               &search);
   each_paced(settings, true, note_lacking, &search);
   return search.found;
+}
+
+void requested_explain_refusal(const struct settings *settings, const json_t *refused, struct bytes *text) {
+  const size_t count = json_array_size(refused);
+  const char *fallback = settings->cluster.provider_reason;
+  struct bytes names = {0};
+  bytes_append_format(text, "%s cannot be injected:", count == 1 ? "a requested fault" : "requested faults");
+  for (size_t i = 0; i < count; i++) {
+    const json_t *one = json_array_get(refused, i);
+    const char *name = document_string(one, "fault", "?");
+    const int entry = (int)document_integer(one, "entry", 0);
+    if (entry == 0)
+      bytes_append_format(&names, "%sfault:%.*s", names.size > 0 ? "," : "", (int)strcspn(name, "@"), name);
+    if (i >= FAULTS_LISTED_MAX)
+      continue;
+    bytes_append_format(text, "\n  %s", name);
+    if (entry != 0)
+      bytes_append_format(text, " (entry %d of the schedule)", entry);
+    bytes_append_format(text, ": %s", document_string(one, "reason", "?"));
+  }
+  if (count > FAULTS_LISTED_MAX)
+    bytes_append_format(text, "\n  and %zu more", count - FAULTS_LISTED_MAX);
+  if (fallback[0] != '\0')
+    bytes_append_format(text, "\nThe provider is host because namespaces are unavailable: %s", fallback);
+  /* A fault that the command line names is better removed from it. */
+  if (names.size > 0 && !settings->nemesis_given && settings->paces.count == 0)
+    bytes_append_format(text, "\nTo test without %s, pass --allow %s", count == 1 ? "it" : "them",
+                        (const char *)names.data);
+  bytes_free(&names);
 }

@@ -1,8 +1,8 @@
 /* requested.h: compares the faults that were requested with those that the nemesis injected.
  *
- * Every scripted fault in a schedule is required, unless it is marked optional. Faults from --nemesis are
- * random, so the seed decides whether one occurs before the run ends. A name in --nemesis (a fault, family or
- * mix) counts as unmet only if this cluster supports none of its faults. */
+ * Every scripted fault in a schedule is required, unless it is marked optional. A name in --nemesis (a fault,
+ * family or mix) counts as unmet only if this cluster supports none of its faults. settings/asked.h decides
+ * which names must also take effect. */
 #ifndef ASSAY_HARNESS_JUDGE_VERDICT_REQUESTED_H
 #define ASSAY_HARNESS_JUDGE_VERDICT_REQUESTED_H
 
@@ -45,5 +45,8 @@ json_t *requested_unavailable(const struct settings *settings, const struct time
  * 2, "reason": …}]. "entry" is the number of the schedule entry, and is omitted for a fault named on the
  * command line. The caller must json_decref() the array. */
 json_t *requested_unmet(const struct settings *settings, const struct timeline *timeline);
+
+/* Appends why the faults of such an array cannot be injected, with the remedy for this machine. */
+void requested_explain_refusal(const struct settings *settings, const json_t *refused, struct bytes *text);
 
 #endif

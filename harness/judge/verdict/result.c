@@ -153,6 +153,9 @@ static void add_timeline(json_t *result, const struct run_evidence *evidence) {
   json_object_set_new(result, "faults_missing", requested_missing(evidence->settings, timeline));
   json_object_set_new(result, "faults_unavailable", requested_unavailable(evidence->settings, timeline));
   json_object_set_new(result, "faults_owed", requested_unmet(evidence->settings, timeline));
+  const int64_t overtime_ns = timeline->load_ended_ns - timeline->load_began_ns - evidence->settings->time_ns;
+  if (timeline->had_overtime && overtime_ns > 0)
+    document_set(result, "overtime_ms", overtime_ns / NS_PER_MS);
   document_set(result, "elections", timeline->elections);
   document_set(result, "longest_without_primary_ms", timeline->longest_without_primary_ns / NS_PER_MS);
   json_object_set_new(result, "live", timeline->liveness_known ? json_boolean(timeline->live) : json_null());

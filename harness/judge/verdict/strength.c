@@ -273,6 +273,8 @@ static void measure_faults(const struct history *history, const struct timeline 
       continue;
     const int32_t leader = has_one_leader ? leader_at(history, timeline, fault) : 0;
     strength->faults++;
+    if (fault->awaited_failover)
+      strength->isolated_writes.awaited_ns = fault->healed_ns - fault->installed_ns;
     leader_known |= leader != 0;
     strength->faults_on_leader += leader != 0 && hits(timeline, fault, leader);
     if (leader > 0)
@@ -363,13 +365,14 @@ json_t *strength_json(const struct strength *strength) {
   for (int node = 1; node < 64; node++)
     if ((strength->contacted_nodes & ~strength->serving_nodes) >> node & 1)
       json_array_append_new(silent, json_sprintf("n%d", node));
-  return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o}", "nodes_not_serving", silent,
-                   "longest_failover_ms", (json_int_t)(strength->longest_failover_ns / NS_PER_MS),
-                   "isolated_writes", (json_int_t)strength->isolated_writes.count,
-                   "isolated_writes_without_failover", (json_int_t)strength->isolated_writes.unopposed,
-                   "checked", (json_int_t)strength->checked_total, "writes_ok",
-                   (json_int_t)strength->writes_ok, "writes_ok_during_faults",
-                   (json_int_t)strength->writes_ok_during_faults, "client_exits",
+  return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o}", "nodes_not_serving",
+                   silent, "awaited_failover_ms",
+                   (json_int_t)(strength->isolated_writes.awaited_ns / NS_PER_MS), "longest_failover_ms",
+                   (json_int_t)(strength->longest_failover_ns / NS_PER_MS), "isolated_writes",
+                   (json_int_t)strength->isolated_writes.count, "isolated_writes_without_failover",
+                   (json_int_t)strength->isolated_writes.unopposed, "checked",
+                   (json_int_t)strength->checked_total, "writes_ok", (json_int_t)strength->writes_ok,
+                   "writes_ok_during_faults", (json_int_t)strength->writes_ok_during_faults, "client_exits",
                    (json_int_t)strength->client_exits, "faults", (json_int_t)strength->faults,
                    "several_primaries", strength->has_unnamed_groups ? json_true() : NULL, "faults_on_leader",
                    strength->faults_on_leader < 0 ? json_null() : json_integer(strength->faults_on_leader));

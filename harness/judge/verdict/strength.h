@@ -39,8 +39,9 @@ struct strength {
    */
   struct isolated_writes {
     int64_t count;
-    int64_t unopposed; /* those during a fault that ended without a failover */
-    int32_t node;      /* the last such leader */
+    int64_t unopposed;  /* those during a fault that ended without a failover */
+    int32_t node;       /* the last such leader */
+    int64_t awaited_ns; /* how long a partition was held for a failover that never came; 0 if none was */
   } isolated_writes;
   /* The leader was inferred from the writes of a client that chooses its node, so a failover may be just the
    * client's. Its time is then not measured. */

@@ -1,12 +1,9 @@
 /* verdict.c: the table of checks, and the checks of the run as a whole. */
-#include <inttypes.h>
-
 #include "harness/judge/places/places.h"
 #include "harness/judge/verdict/effects.h"
 #include "harness/judge/verdict/internal.h"
 #include "harness/judge/verdict/requested.h"
 #include "harness/store/logs/message.h"
-#include "nemesis/schedule/schedule.h"
 
 bool was_interrupted(const struct run_evidence *evidence) {
   return evidence->outcome->interrupted || evidence->timeline->interrupted_ns != 0;
@@ -58,47 +55,38 @@ static bool judge_completion(const struct run_evidence *evidence, struct judgeme
   return false;
 }
 
-#define FAULTS_LISTED_MAX 3
-
 /* Names the required faults that kept the cluster from starting, each with its cause and fix. */
 static void add_refusal(const struct run_evidence *evidence, struct judgement *judgement) {
   const json_t *refused = json_object_get(evidence->result, "faults_owed");
-  const size_t count = json_array_size(refused);
-  const char *fallback = evidence->settings->cluster.provider_reason;
-  struct entry *entry =
-      add_gap(judgement, "required-faults", "the cluster was not started, because %s cannot be injected:",
-              count == 1 ? "a requested fault" : "requested faults");
+  struct bytes text = {0};
+  requested_explain_refusal(evidence->settings, refused, &text);
+  struct entry *entry = add_gap(judgement, "required-faults", "the cluster was not started, because %s",
+                                (const char *)text.data);
   entry->is_essential = true;
-  for (size_t i = 0; i < count && i < FAULTS_LISTED_MAX; i++) {
-    const json_t *one = json_array_get(refused, i);
-    entry_append(entry, "\n  %s", document_string(one, "fault", "?"));
-    if (json_object_get(one, "entry"))
-      entry_append(entry, " (entry %d of the schedule)", (int)document_integer(one, "entry", 0));
-    entry_append(entry, ": %s", document_string(one, "reason", "?"));
-  }
-  if (count > FAULTS_LISTED_MAX)
-    entry_append(entry, "\n  and %zu more", count - FAULTS_LISTED_MAX);
-  if (fallback[0] != '\0')
-    entry_append(entry, "\nThe provider is host because namespaces are unavailable: %s", fallback);
+  entry->warning = warning_find("unavailable-faults");
+  bytes_free(&text);
 }
 
 /* A correct primary can do this if it keeps its state elsewhere, as the reference master's shared journal
- * does. */
+ * does, or if no other node ever takes over. */
 static void add_isolated_writes(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct system_description *system = evidence->settings->cluster.system;
   const struct isolated_writes *writes = evidence->strength ? &evidence->strength->isolated_writes : NULL;
-  if (!writes || writes->count == 0 || system->traits.can_share_journal)
+  char time[COUNT_TEXT_SIZE];
+  if (!writes || system->traits.can_share_journal)
     return;
-  struct entry *entry =
-      add_caveat(judgement, "isolated writes",
-                 "A leader (n%d) acknowledged %s while it was cut off from all other nodes.",
-                 (int)writes->node, quantity_of(writes->count, "write").text);
-  const int64_t wait_s = system_scale_ns(system, FAILOVER_WAIT_MAX_NS) / NS_PER_S;
-  if (writes->unopposed > 0)
-    entry_say(entry,
-              "A failover may lose such writes, but the partition ended first; try --%s %" PRId64
-              "s --time %" PRId64 "s.",
-              system->reports_primary ? "until-failover" : "fault-duration", wait_s, wait_s * 3 / 2);
+  if (writes->awaited_ns > 0) {
+    add_caveat(judgement, "isolated writes",
+               "A node acknowledged writes while it was cut off, and no other took over in %s.",
+               duration_text(writes->awaited_ns, time));
+  } else if (writes->count > 0) {
+    struct entry *entry =
+        add_caveat(judgement, "isolated writes",
+                   "A leader (n%d) acknowledged %s while it was cut off from all other nodes.",
+                   (int)writes->node, quantity_of(writes->count, "write").text);
+    if (writes->unopposed > 0)
+      entry_say(entry, "A failover may lose such writes, but the settings ended the partition first.");
+  }
 }
 
 static bool judge_coverage(const struct run_evidence *evidence, struct judgement *judgement) {
@@ -111,15 +99,10 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
   }
   if (requested_count_installed(evidence->timeline, "all") >
       0) /* Otherwise the situation "fault" has the cause. */
-    effects_add_caveats(evidence->timeline, judgement);
+    effects_add_caveats(evidence->timeline, evidence->outcome->has_two_versions, judgement);
   const bool has_violation = judgement_lead(judgement) && judgement_lead(judgement)->status == IS_VIOLATED;
   if (!has_violation)
     add_isolated_writes(evidence, judgement);
-  if (!has_violation && evidence->strength && evidence->strength->has_doubtful_leader &&
-      evidence->strength->failovers.count > 0)
-    add_caveat(
-        judgement, "unconfirmed failovers",
-        "Writes moved to another node, but the client chooses its node, so the leader may not have changed; add `questions primary` to decide that.");
   const uint64_t space = evidence->outcome->least_free_bytes;
   char size[COUNT_TEXT_SIZE];
   if (has_violation && space > 0 && space < SPACE_LOW_BYTES && !evidence->outcome->out_of_space)
@@ -139,23 +122,8 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
   return !evidence->outcome->refused && judge_situations(evidence, judgement);
 }
 
-/* A search does without the faults that are unavailable, and says so. A caveat without a code counts as
- * weakening, so that a new one cannot slip through. */
-static bool judge_strictly(const struct run_evidence *evidence, struct judgement *judgement) {
-  const struct settings *settings = evidence->settings;
-  json_t *unavailable = json_object_get(evidence->result, "faults_unavailable");
-  void *first = json_object_iter(unavailable);
-  const struct entry *lead = judgement_lead(judgement);
-  if (!settings->strict.is_on || !lead || entry_verdict(lead) != RUN_VALID)
-    return false;
-  judgement->check = CHECK_SITUATIONS;
-  if (first && settings->search_ns == 0)
-    entry_say(add_caveat(judgement, "unavailable faults",
-                         "The default faults include %s, which cannot be injected: %s.",
-                         json_object_iter_key(first),
-                         json_string_value(json_object_iter_value(first)) ?: "?"),
-              "Choose the faults with --nemesis or the key `faults`.");
-  judgement_reject_caveats(judgement, &settings->strict);
+static bool judge_codes(const struct run_evidence *evidence, struct judgement *judgement) {
+  judgement_apply_codes(judgement, &evidence->settings->strict);
   return false;
 }
 
@@ -190,8 +158,10 @@ static const struct row {
     {CHECK_SITUATIONS, judge_volumes},
     {CHECK_SITUATIONS, judge_client_exits},
     {CHECK_SITUATIONS, judge_clients, NULL, judge_clients},
+    {CHECK_SITUATIONS, judge_cold_locks},
+    {CHECK_HISTORY, judge_warnings},
+    {CHECK_HISTORY, judge_codes},
     {CHECK_HISTORY, judge_pass},
-    {CHECK_HISTORY, judge_strictly},
 };
 
 /* Takes over what an older run has recorded for a check whose evidence it lacks. */

@@ -193,7 +193,7 @@ void pack_report(const char *run, const char *name, struct bytes *page) {
     bytes_append_format(page, "# Result of a test with Assay: %s\n\n",
                         is_invalid ? class_title(report.result).text : otherwise);
     append_paragraph(page, document_string(report.result, "sentence", ""));
-    char *remarks = result_remarks(report.result, IS_HELD, ""), *state = NULL;
+    char *remarks = result_remarks(report.result, REMARKS_ALL, ""), *state = NULL;
     for (char *line = strtok_r(remarks, "\n", &state); line; line = strtok_r(NULL, "\n", &state))
       append_paragraph(page, line);
     free(remarks);

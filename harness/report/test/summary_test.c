@@ -46,12 +46,10 @@ Test(summary, lost_data_is_not_safe) {
 }
 
 Test(summary, of_a_pass_hides_no_doubt) {
-  summarise(json_pack("{s:{s:i, s:i}, s:{s:i, s:i}, s:{s:[{s:s, s:i}]}}", "final_read", "items", 5, "unread",
-                      3, "evidence", "client_exits", 50, "faults", 2, "crashes", "nodes", "node", "n2",
-                      "at_ms", -1486),
+  summarise(json_pack("{s:{s:i, s:i}, s:{s:i}, s:{s:[{s:s, s:i}]}}", "final_read", "items", 5, "unread", 3,
+                      "evidence", "faults", 2, "crashes", "nodes", "node", "n2", "at_ms", -1486),
             false);
-  static const char *const parts[] = {"unread 3", "a client exited", "no failover was counted",
-                                      "n2 at 1.486 s before the load"};
+  static const char *const parts[] = {"unread 3", "no failover was counted", "n2 at 1.486 s before the load"};
   for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
     cr_expect_not_null(strstr(text, parts[i]), "%s", text);
 }

@@ -57,6 +57,7 @@ static void handle_fault(struct runner *runner, const json_t *event) {
     listening_forget(&runner->listening);
   }
   runner_extend_heal(runner);
+  runner_note_overtime(runner, event);
   runner->had_network_fault |= json_object_get(event, "grudge") || json_object_get(event, "links");
   runner->had_fault |= strcmp(phase, "installed") == 0;
   if (strcmp(phase, "installed") == 0 && runner->fault_count < FAULTS_SHOWN_MAX)
@@ -202,7 +203,9 @@ static void on_nemesis_line(struct child *child, const char *text) {
     runner->cluster_ready = true;
     if (runner->phase == STARTING)
       runner_start_probe(runner);
-  } else if (strcmp(kind, "notice") == 0)
+  } else if (strcmp(kind, "notice") == 0 && json_object_get(event, "bad_answer"))
+    runner_fail(runner, "%s", document_string(event, "message", ""));
+  else if (strcmp(kind, "notice") == 0)
     live_print(&runner->live, "%s", shown(document_string(event, "message", "")));
   else if (strcmp(kind, "primary") == 0)
     handle_primary(runner, event);
@@ -210,6 +213,10 @@ static void on_nemesis_line(struct child *child, const char *text) {
     runner->settled = document_boolean(event, "settled", false);
   else if (strcmp(kind, "fault") == 0)
     handle_fault(runner, event);
+  else if (strcmp(kind, "overtime") == 0 || strcmp(kind, "finished") == 0)
+    runner_note_overtime(runner, event);
+  else if (strcmp(kind, "traffic") == 0)
+    runner_note_traffic(runner, event);
   else if (strcmp(kind, "node") == 0 || strcmp(kind, "worker") == 0)
     handle_node(runner, event);
   else if (strcmp(kind, "role") == 0 && runner->plan->settings->cluster.system->traits.reports_status)

@@ -9,8 +9,24 @@
 #include "harness/common/program.h"
 #include "harness/common/secure.h"
 #include "harness/common/words.h"
+#include "harness/judge/verdict/requested.h"
+#include "harness/settings/asked.h"
 #include "harness/settings/bugs.h"
 #include "nemesis/schedule/schedule.h"
+
+static void add_demands(struct words *words, const struct settings *settings) {
+  char *available = asked_to_be_available(settings), *effective = asked_to_take_effect(settings);
+  words_add(words, "--require=%s", available);
+  words_add(words, "--ask=%s", effective);
+  free(available);
+  free(effective);
+  if (settings_hold_isolated_ns(settings) > 0)
+    words_add(words, "--hold-isolated=%" PRId64 "ns", settings_hold_isolated_ns(settings));
+  /* Digests show more than traffic can. */
+  if (settings_client_nodes(settings) > 1 && !settings->cluster.system->reports_digest &&
+      requested_any_fault(settings))
+    words_add(words, "--count-traffic");
+}
 
 /* Passes on the cluster flags of `assay run`, with names and paths already resolved. */
 void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
@@ -39,7 +55,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   words_add(words, "--directory=%s", plan->run);
   words_add(words, "--history=%s/parts/nemesis.jsonl", plan->run);
   words_add(words, "--nemesis=%s", resolved.nemesis);
-  words_add(words, "--require=%s", resolved.nemesis_given ? resolved.nemesis : "none");
+  add_demands(words, plan->settings);
   words_add(words, "--seed=%" PRId64, resolved.seed);
   words_add(words, "--upgrade-time=%" PRId64 "ns", resolved.time_ns);
   if (!resolved.fault_duration_given)

@@ -7,6 +7,7 @@
 #include "harness/common/live.h"
 #include "harness/run/runner/listening.h"
 #include "harness/run/runner/recovery.h"
+#include "harness/run/runner/rejoin.h"
 #include "harness/run/runner/runner.h"
 #include "harness/run/runner/service.h"
 #include "harness/run/runner/watch.h"
@@ -79,6 +80,12 @@ struct runner {
   int64_t panic_ns; /* the last crash that was a panic; 0 if there was none */
   struct recovery recovery;
   struct service service;
+  struct rejoin rejoin;
+  struct {
+    char reason[160];     /* why the load goes on; "" if it ends as planned */
+    int64_t progress_ns;  /* the nemesis's last event after --time; 0 before that time */
+    int64_t count_due_ns; /* when the traffic may be counted again */
+  } overtime;
   struct runner_crowd crowd;
   struct error unrestored; /* Why the initial members are not back; its code is 0 if they are */
   struct listening listening;
@@ -134,6 +141,18 @@ enum crowd_verdict {
 enum crowd_verdict runner_await_crowd(struct runner *runner, int64_t period_ns);
 /* Ends that wait, if there was one, because the system has recovered. */
 void runner_rejoin_crowd(struct runner *runner);
+
+/* overtime.c. After --time, call the first until it returns false or the phase has ended. It gives up if the
+ * nemesis is silent for `limit_ns`. Pass the events of faults and of the overtime to the second. */
+bool runner_awaits_faults(struct runner *runner, int64_t limit_ns);
+void runner_note_overtime(struct runner *runner, const json_t *event);
+/* Call the first several times a second, and pass each event "traffic" to the second. */
+void runner_count_traffic(struct runner *runner);
+void runner_note_traffic(struct runner *runner, const json_t *event);
+/* Returns true while the final load should go on, because a node has not shown that it has rejoined. */
+bool runner_awaits_followers(struct runner *runner);
+/* Records what the traffic has shown, at the end of the final load. */
+void runner_note_followers(struct runner *runner);
 
 /* probing.c: runs the system's probe, if it has one, and then starts the clients. */
 void runner_start_probe(struct runner *runner);

@@ -145,6 +145,13 @@ void recovery_note_last_heal(struct recovery *recovery, int64_t now_ns) {
   recovery->healed_ns = now_ns;
 }
 
+bool recovery_has_served(const struct recovery *recovery, const char *name) {
+  for (size_t i = 0; i < recovery->count; i++)
+    if (strcmp(recovery->nodes[i].name, name) == 0)
+      return recovery->nodes[i].ok_ns > recovery->healed_ns;
+  return false;
+}
+
 int64_t recovery_last_response_ns(struct recovery *recovery, const char *name) {
   return find(recovery, name)->response_ns;
 }

@@ -79,6 +79,9 @@ void recovery_note_crash(struct recovery *recovery, const char *node, int64_t no
 void recovery_note_reachable(struct recovery *recovery, const char *node, bool reachable);
 void recovery_note_last_heal(struct recovery *recovery, int64_t now_ns);
 
+/* Returns true if the node has had an ok since the last heal. */
+bool recovery_has_served(const struct recovery *recovery, const char *node);
+
 /* Returns the time of the node's last ok or prompt refusal, or 0. */
 int64_t recovery_last_response_ns(struct recovery *recovery, const char *node);
 

@@ -358,6 +358,7 @@ void runner_advance(struct runner *runner) {
 void runner_enter(struct runner *runner, enum run_phase phase) {
   assert(phase > runner->phase);
   runner->phase = phase;
+  runner->overtime.reason[0] = '\0';
   if (!runner->not_live)
     runner_rejoin_crowd(runner);
   const int64_t now_ns = time_monotonic_ns();
@@ -396,6 +397,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
                                   recovery_requires_responses(&runner->recovery)));
     runner_send_clients(runner, "recovered\n");
     service_begin_judging(&runner->service);
+    runner_count_traffic(runner);
     set_deadline(runner, final_load_ns(runner, now_ns));
     break;
   case PAUSING:
@@ -508,12 +510,16 @@ static void end_final_load(struct runner *runner) {
   const bool has_time = now_ns < runner->recover_by_ns + runner->plan->settings->final_ns;
   const enum service_state functions = state_of_functions(runner, now_ns);
   const bool functions_work = functions == SERVICE_WORKS || (functions == SERVICE_DOUBTFUL && !has_time);
-  if (recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner) && functions_work)
-    runner_enter(runner, settle_time_ns(runner) > 0 ? PAUSING : READING);
-  else if (has_time)
+  const bool is_live =
+      recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner) && functions_work;
+  if (has_time && (!is_live || runner_awaits_followers(runner))) {
     set_deadline(runner, TICK_MS * NS_PER_MS);
-  else
+  } else if (is_live) {
+    runner_note_followers(runner);
+    runner_enter(runner, settle_time_ns(runner) > 0 ? PAUSING : READING);
+  } else {
     miss_recovery(runner);
+  }
 }
 
 static void on_deadline(uv_timer_t *timer) {
@@ -527,7 +533,10 @@ static void on_deadline(uv_timer_t *timer) {
     fail_to_start(runner);
     break;
   case RUNNING:
-    runner_enter(runner, HEALING);
+    if (runner_awaits_faults(runner, heal_time_ns(runner)))
+      set_deadline(runner, TICK_MS * NS_PER_MS);
+    else
+      runner_enter(runner, HEALING);
     break;
   case HEALING:
     runner_fail(runner, "the nemesis did not heal its faults within %d s: see %s/logs/nemesis.log",
@@ -610,6 +619,8 @@ static void on_tick(uv_timer_t *timer) {
     used +=
         (size_t)snprintf(faults + used, sizeof faults - used, "%s%s", i > 0 ? ", " : "", runner->faults[i]);
   status.faults = faults;
+  if (runner->overtime.reason[0] != '\0')
+    status.phase = runner->overtime.reason;
   if (!runner->plan->outcome->refused)
     live_show(&runner->live, &status);
   if (runner->ticks % RATE_WINDOW == 1)
@@ -617,6 +628,7 @@ static void on_tick(uv_timer_t *timer) {
   runner_note_log_sizes(runner);
   runner_check_space(runner);
   runner_note_crowd(runner);
+  runner_count_traffic(runner);
 }
 
 static void on_signal(uv_signal_t *handle, int number) {

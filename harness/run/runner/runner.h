@@ -2,7 +2,7 @@
  * them through the phases of a test, and records their events.
  *
  *   starting    waits until all nodes respond, one is the primary and each client process has had an ok
- *   running     applies the load and injects faults
+ *   running     applies the load and injects faults, for --time and until they have done what was asked
  *   healing     waits until the nemesis has healed all faults
  *   recovering  waits for the same conditions as `starting`, counted from the last heal
  *   final       applies the load without faults

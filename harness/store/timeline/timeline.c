@@ -64,6 +64,7 @@ static void take_heal(struct timeline_fault *fault, const json_t *event, int64_t
   const json_t *evidence = fault->evidence = json_incref(json_object_get(event, "evidence"));
   fault->writes_torn = evidence_count(evidence, "writes_torn");
   fault->syncs_torn = evidence_count(evidence, "syncs_torn");
+  fault->awaited_failover = document_boolean(event, "awaited_failover", false);
   fault->idle = no_effect != NULL;
   if (no_effect)
     snprintf(fault->reason, sizeof fault->reason, "%s", no_effect);
@@ -246,16 +247,10 @@ static void take_done(struct timeline *timeline, const json_t *event) {
   timeline->oks += evidence_count(event, "ok");
 }
 
-static void take_notice(struct timeline *timeline, json_t *event) {
-  if (!timeline->notices)
-    timeline->notices = json_array();
-  json_array_append(timeline->notices, event);
-}
-
-static void take_client_exit(struct timeline *timeline, json_t *event) {
-  if (!timeline->client_exits)
-    timeline->client_exits = json_array();
-  json_array_append(timeline->client_exits, event);
+static void collect(json_t **events, json_t *event) {
+  if (!*events)
+    *events = json_array();
+  json_array_append(*events, event);
 }
 
 static void take(struct timeline *timeline, json_t *event) {
@@ -303,9 +298,17 @@ static void take(struct timeline *timeline, json_t *event) {
   else if (strcmp(kind, "replicas") == 0)
     take_replicas(timeline, event);
   else if (strcmp(kind, "notice") == 0)
-    take_notice(timeline, event);
+    collect(&timeline->notices, event);
   else if (strcmp(kind, "client-exit") == 0)
-    take_client_exit(timeline, event);
+    collect(&timeline->client_exits, event);
+  else if (strcmp(kind, "cold-lock") == 0)
+    collect(&timeline->cold_locks, event);
+  else if (strcmp(kind, "overtime") == 0)
+    timeline->had_overtime = true;
+  else if (strcmp(kind, "asked") == 0 && !timeline->asked)
+    timeline->asked = json_incref(json_object_get(event, "faults"));
+  else if (strcmp(kind, "followers") == 0 && !timeline->followers)
+    timeline->followers = json_incref(json_object_get(event, "nodes"));
   else if (strcmp(kind, "unavailable") == 0 && !timeline->unavailable)
     timeline->unavailable = json_incref(json_object_get(event, "faults"));
   else if (strcmp(kind, "unavailable") == 0)
@@ -515,5 +518,8 @@ void timeline_free(struct timeline *timeline) {
   json_decref(timeline->places);
   json_decref(timeline->outside_volumes);
   json_decref(timeline->unavailable);
+  json_decref(timeline->asked);
+  json_decref(timeline->cold_locks);
+  json_decref(timeline->followers);
   *timeline = (struct timeline){0};
 }

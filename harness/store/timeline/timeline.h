@@ -17,10 +17,10 @@ struct timeline_fault {
   bool lacking;                    /* True if the fault was skipped because the cluster does not support it */
   bool partial;                    /* True if it was installed but a later step failed; see `reason` */
   bool idle;                       /* True if it was installed but had no effect; see `reason` */
-  bool doubtful; /* True if the history neither confirms nor refutes its effect (verdict/effects.h) */
   /* When the user's commands began, which may have had an effect even if the fault was skipped; otherwise 0
    */
   int64_t work_began_ns;
+  bool awaited_failover; /* A node wrote while it was cut off, and no other took over within the limit. */
   int64_t heal_began_ns; /* 0 if it is not recorded */
   json_t *evidence;      /* The measurements at the heal, or NULL */
   int64_t ended_ns;      /* Like `healed_ns`, but before a drifted clock returned to the true time */
@@ -144,6 +144,9 @@ struct timeline {
   json_t *notices;      /* Array of the "notice" events; NULL if there are none */
   json_t *client_exits; /* The events of clients that died on a request, or NULL */
   json_t *unavailable;  /* {FAULT: reason} for requested faults that cannot be injected; may be NULL */
+  json_t *asked;        /* The names of the faults that had to take effect; may be NULL */
+  json_t *cold_locks;   /* The events of workloads/cold_lock.h, or NULL */
+  json_t *followers;    /* {NODE: whether it followed the others again} (run/runner/rejoin.h); may be NULL */
   size_t event_count;
   size_t defect_line; /* The first malformed or unterminated line, from 1; 0 if there is none */
   /* The remaining fields are derived from the events. */
@@ -151,6 +154,7 @@ struct timeline {
   /* The longest period from the loss of a primary until the next one was observed. If none followed, the
    * period ends at `drained_ns`. */
   int64_t longest_without_primary_ns;
+  bool had_overtime;  /* The load went on after --time */
   bool awaited_write; /* No fault began, because no write succeeded in time */
 };
 

@@ -130,6 +130,6 @@ expect 64 'no history or run given' "$assay" shrink
 # A master that exits at startup is a harness failure, and the message includes the end of its log.
 printf '#!/bin/sh\necho "cannot open /data: no such thing" >&2\nexit 3\n' >"$scratch/broken"
 chmod +x "$scratch/broken"
-expect 3 'cannot open /data: no such thing' "$assay" run --provider host --master "$scratch/broken" --time 2s --store "$store"
+expect 3 'cannot open /data: no such thing' "$assay" run --provider host --nemesis kill --master "$scratch/broken" --time 2s --store "$store"
 expect_nothing_left "after a master that cannot start"
 finish

@@ -148,10 +148,10 @@ check 2 '' --strict --junit junit.xml
 expect 0 '' grep -q '<failure type="vacuous".*--allow stopped-function' junit.xml
 "$assay" check h --json 2>/dev/null | jq -e '.warning_details == [{code: "stopped-function", weakens: true, text: .warnings[0]}]' \
   >/dev/null || fail "wrong warning_details"
-check 64 "no warning has the code 'stopped'" --allow stopped
-expect 64 "no warning has the code" "$assay" run --strict --allow stopped --store "$store"
+check 64 "'stopped' is neither a code nor a situation" --allow stopped
+expect 64 "neither a code nor a situation" "$assay" run --strict --allow stopped --store "$store"
 while read -r flag code; do
-  [ "$flag" != allow ] || grep -qF "| \`$code\` |" "$manual" || fail "the manual lacks the code $code"
+  [ "$flag" != allow ] || grep -qF "\`$code\`" "$manual" "${manual%/*}/situations.md" || fail "the manual lacks the code $code"
 done < <("$assay" values)
 
 # ---- Unique ids ----

@@ -49,7 +49,8 @@ static struct tally run(struct scenario scenario, uint64_t seed) {
   const struct schedule_options options = {.list = scenario.faults,
                                            .seed = seed,
                                            .failover_wait_ns = scenario.is_fixed ? 0 : FAILOVER_WAIT_MAX_NS,
-                                           .until_failover_ns = scenario.holds_all ? 20 * NS_PER_S : 0};
+                                           .until_failover_ns = scenario.holds_all ? 20 * NS_PER_S : 0,
+                                           .hold_isolated_ns = scenario.is_fixed ? 0 : FAILOVER_WAIT_MAX_NS};
   cr_assert_eq(schedule_draw(&schedule, &options, &facts, NULL), 0);
   schedule_begin(&schedule, 0);
   for (int64_t now_ns = 0; now_ns < scenario.seconds * NS_PER_S; now_ns += TICK_NS) {
@@ -110,13 +111,4 @@ Test(failover, the_first_fault_is_held_on_request_or_if_the_isolated_primary_wri
                                      seed);
       cr_assert_eq(tally.timeouts, way > 0);
     }
-}
-
-Test(failover, an_isolated_writer_leaves_each_requested_fault_its_turn) {
-  for (uint64_t seed = 0; seed < SEEDS; seed++)
-    cr_assert_geq(
-        run((struct scenario){"partition-primary,kill-all,pause-all", 3, 30, NEVER, .writes_alone = true},
-            seed)
-            .faults,
-        3);
 }

@@ -27,14 +27,6 @@ static void tear_down(void) {
 
 TestSuite(strategy, .init = set_up, .fini = tear_down);
 
-static void finish(struct planned_run *run, bool has_failover) {
-  json_t *result = json_pack("{s:s, s:[{s:s, s:b}]}", "verdict", "valid", "situations", "name",
-                             "failover:partition", "reached", has_failover);
-  strategy_record(&strategy, run, result, true);
-  json_decref(result);
-  planned_run_free(run);
-}
-
 static struct pool_subset faults_of(const struct planned_run *run) {
   const char *pace = run->settings.paces.count > 0 ? run->settings.paces.items[0] : "none";
   struct bytes list = {0};
@@ -43,6 +35,38 @@ static struct pool_subset faults_of(const struct planned_run *run) {
   const struct pool_subset faults = pool_select(&strategy.pool, (const char *)list.data, NULL);
   bytes_free(&list);
   return faults;
+}
+
+/* The faults of this family never have an effect. */
+static const char *idle_family = "";
+
+static void record(struct planned_run *run, json_t *result) {
+  const struct pool_subset faults = faults_of(run);
+  for (struct pool_fault *at = strategy.pool.faults; at < strategy.pool.faults + strategy.pool.count; at++)
+    at->count +=
+        faults.has[at - strategy.pool.faults] && strcmp(at->fault->description.family, idle_family) != 0;
+  strategy_record(&strategy, run, result, true);
+  json_decref(result);
+  planned_run_free(run);
+}
+
+static void finish(struct planned_run *run, bool has_failover) {
+  record(run, json_pack("{s:s, s:[{s:s, s:b}]}", "verdict", "valid", "situations", "name",
+                        "failover:partition", "reached", has_failover));
+}
+
+static void begin(int64_t seed) {
+  settings.seed = seed;
+  strategy_free(&strategy);
+  strategy_init(&strategy, &settings);
+}
+
+static void finish_turns(void) {
+  for (int64_t seed = 0; strategy_has_turns(&strategy); seed++) {
+    struct planned_run run;
+    cr_assert(seed < 2 * KINDS_MAX && strategy_draw(&strategy, seed, HOUR_NS, &run));
+    finish(&run, true);
+  }
 }
 
 /* Returns a bit for each size of the cluster that was drawn. */
@@ -125,71 +149,111 @@ static bool finish_with_timeout(struct planned_run *run, int64_t timeout_ns, int
        *name; name++)
     json_array_append_new(json_object_get(result, "situations"),
                           json_pack("{s:s, s:b}", "name", *name, "reached", has_failover));
-  strategy_record(&strategy, run, result, true);
-  json_decref(result);
-  planned_run_free(run);
+  record(run, result);
   return has_failover;
 }
 
-Test(strategy, the_second_run_learns_a_long_timeout_and_later_ones_exceed_it) {
+Test(strategy, every_kind_has_a_turn_before_any_has_a_second_in_an_order_that_varies) {
+  unsigned firsts = 0;
+  for (int64_t search = 0; search < 60; search++) {
+    begin(search);
+    for (unsigned had = 0; had != strategy.turns.asked;) {
+      struct planned_run run;
+      cr_assert(strategy_draw(&strategy, search, search % 2 ? HOUR_NS : 60 * NS_PER_S, &run));
+      const struct pool_subset faults = faults_of(&run);
+      cr_assert(run.turns != 0 && !(run.turns & had), "search %d, %s", (int)search, run.settings.nemesis);
+      cr_assert(kinds_include(pool_kinds(&strategy.pool, &faults), run.turns), "%s", run.settings.nemesis);
+      firsts |= had == 0 ? run.turns : 0;
+      had |= run.turns;
+      finish(&run, true);
+    }
+    cr_assert_not(strategy_has_turns(&strategy));
+  }
+  cr_expect_eq(firsts, strategy.turns.asked);
+}
+
+Test(strategy, a_kind_without_effect_gets_a_second_turn_and_no_third) {
+  idle_family = "pause";
+  begin(0);
+  int turns = 0;
+  for (int64_t seed = 0; seed < 50; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    turns += run.turns == kinds_named("pause");
+    finish(&run, true);
+  }
+  cr_expect_eq(turns, TURN_TRIES);
+}
+
+static bool needs_failover(const struct planned_run *run) {
+  return run->settings.cluster.nodes > 1 && has_word(" isolation rejoin crash stall ", text_of(run->name));
+}
+
+Test(strategy, runs_after_the_first_failover_exceed_its_timeout) {
   settings.search_ns = 600 * NS_PER_S;
   for (int variant = 0; variant < 8; variant++) {
     const int64_t timeout_ns = (variant % 4 * (variant < 4 ? 14 : 2) + 1) * NS_PER_S;
     description.reports_primary = variant < 4;
-    strategy_free(&strategy);
-    strategy_init(&strategy, &settings);
+    begin(variant);
+    int runs_after_turns = 0;
     for (int64_t seed = 0; seed < 60; seed++) {
       struct planned_run run;
+      const bool knows_timeout = strategy.pacing.failover_ns == timeout_ns;
+      cr_assert(knows_timeout || runs_after_turns < 2, "variant %d", variant);
+      runs_after_turns += !strategy_has_turns(&strategy);
       cr_assert(strategy_draw(&strategy, seed, settings.search_ns, &run));
-      const bool needs_failover = seed > 0 && run.settings.cluster.nodes > 1 &&
-                                  has_word(" isolation rejoin crash stall ", text_of(run.name));
-      cr_assert(finish_with_timeout(&run, timeout_ns, 0) || !needs_failover, "variant %d, %s", variant,
-                run.name);
-      cr_assert(seed == 0 || strategy.pacing.failover_ns == timeout_ns, "variant %d", variant);
+      const bool is_needed = knows_timeout && needs_failover(&run);
+      cr_assert(finish_with_timeout(&run, timeout_ns, 0) || !is_needed, "variant %d, %s", variant, run.name);
     }
   }
 }
 
 Test(strategy, a_system_without_failover_gets_one_early_probe) {
   settings.search_ns = 600 * NS_PER_S;
-  strategy_init(&strategy, &settings);
-  for (int64_t seed = 0; seed < 15; seed++) {
+  begin(0);
+  int probes = 0;
+  for (int64_t seed = 0; seed < 20; seed++) {
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, settings.search_ns, &run));
-    cr_assert_eq(run.settings.time_ns > 60 * NS_PER_S, seed == 1, "run %d, %s", (int)seed, run.name);
+    probes += run.settings.time_ns > 60 * NS_PER_S;
     finish_with_timeout(&run, HOUR_NS, strstr(run.settings.nemesis, "partition-primary") != NULL);
   }
+  cr_expect_eq(probes, 1);
 }
 
-Test(strategy, writes_at_an_isolated_leader_get_a_long_partition_next) {
-  strategy_init(&strategy, &settings);
-  struct planned_run run = {0};
-  for (int64_t seed = 0; seed == 0 || strcmp(run.name, "rejoin") != 0; seed++) {
+Test(strategy, partitions_are_held_for_an_isolated_writer_until_that_was_in_vain) {
+  begin(0);
+  for (int partitions = 0, seed = 0; partitions < 3; seed++) {
+    struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
-    finish_with_timeout(&run, seed == 0 ? NS_PER_S : 40 * NS_PER_S, strcmp(run.name, "rejoin") == 0);
+    const bool cuts = strstr(run.settings.nemesis, "partition") != NULL;
+    cr_assert(!cuts || (run.settings.hold_isolated_ns > 0) == (partitions < 2), "run %d", seed);
+    partitions += cuts;
+    record(&run, json_pack("{s:s, s:{s:i}}", "verdict", "valid", "evidence", "awaited_failover_ms",
+                           cuts && partitions == 2 ? 60000 : 0));
   }
-  cr_assert(strategy_draw(&strategy, 99, HOUR_NS, &run));
-  cr_expect_str_eq(run.settings.nemesis, "partition-primary");
-  cr_expect(finish_with_timeout(&run, 40 * NS_PER_S, 0));
 }
 
-Test(strategy, a_named_fault_comes_second_and_does_not_take_over) {
+Test(strategy, a_named_fault_gets_a_fair_share_and_does_not_take_over) {
   static const char *const names[] = {"disk-error-sync", "clock-strobe", "link-loss", "disk-full-one"};
   for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
     char list[60];
     snprintf(list, sizeof list, "survivable,%s", names[i]);
     settings.nemesis = list;
     settings.nemesis_given = true;
-    strategy_free(&strategy);
-    strategy_init(&strategy, &settings);
-    for (int64_t seed = 0; seed < 8; seed++) {
+    begin((int64_t)i);
+    finish_turns();
+    double named_ns = 0, all_ns = 0;
+    for (int64_t seed = 0; seed < 100; seed++) {
       struct planned_run run;
       cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
-      const bool is_named = strcmp(run.settings.nemesis, names[i]) == 0;
-      cr_expect(seed == 1 ? is_named && strstr(run.settings.follow_ups, "power-loss") : seed < 4 || !is_named,
-                "%s, run %d", list, (int)seed);
+      named_ns += strcmp(run.settings.nemesis, names[i]) == 0 ? (double)run.settings.time_ns : 0;
+      all_ns += (double)run.settings.time_ns;
       finish(&run, true);
     }
+    const double fair = 1.0 / (__builtin_popcount(strategy.turns.asked) + 1);
+    cr_expect(named_ns / all_ns > fair / 2 && named_ns / all_ns < 2 * fair, "%s has %.3f, not %.3f", list,
+              named_ns / all_ns, fair);
   }
 }
 
@@ -203,10 +267,10 @@ Test(strategy, leases_are_attacked_early_and_only_with_clock_faults) {
     description.reports_primary = cases[i].reports_primary;
     settings.nemesis = cases[i].nemesis;
     settings.nemesis_given = true;
-    strategy_free(&strategy);
-    strategy_init(&strategy, &settings);
+    begin(0);
+    finish_turns();
     int attacks = 0;
-    for (int64_t seed = 0; seed < 10; seed++) {
+    for (int64_t seed = 0; seed < 5; seed++) {
       struct planned_run run;
       cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
       attacks += strcmp(run.name, "lease") == 0 && strstr(run.settings.follow_ups, "clock-drift-slow");

@@ -10,8 +10,12 @@
 static int64_t count(situation_counter *counter, struct timeline_fault first, struct timeline_fault second) {
   struct timeline_fault faults[] = {first, second};
   const struct timeline timeline = {.faults = faults, .fault_count = ARRAY_SIZE(faults), .node_count = 3};
-  struct census census = {&(struct run_evidence){.timeline = &timeline}, &(struct settings){0},
-                          .name = "name", .description = "", .rows = json_array()};
+  struct census census = {&(struct run_evidence){.timeline = &timeline},
+                          &(struct settings){0},
+                          .strict = &(struct strictness){0},
+                          .name = "name",
+                          .description = "",
+                          .rows = json_array()};
   counter(&census);
   const int64_t found = document_integer(json_array_get(census.rows, 0), "count", UNLISTED);
   json_decref(census.rows);

@@ -297,7 +297,7 @@ Test(situations, a_series_misses_only_what_no_run_reached) {
     json_t *result = run((struct scenario){"register", .is_serial = i != 1});
     struct bytes text = {0};
     situations_add_up(total, json_object_get(result, "situations"));
-    situations_append_missed(&text, "Missed", total);
+    situations_append_missed(&text, "Missed", total, true);
     cr_expect_str_eq(text.size > 0 ? (const char *)text.data : "", i == 0 ? " Missed: overlap." : "");
     bytes_free(&text);
     json_decref(result);

@@ -301,7 +301,7 @@ Test(evidence, without_the_query_primary_a_write_at_another_node_shows_a_failove
   }
 }
 
-Test(evidence, a_write_at_a_killed_node_refutes_the_kill_only_if_the_node_is_certain) {
+Test(evidence, a_write_at_a_killed_node_refutes_the_kill_or_leaves_it_unconfirmed) {
   for (unsigned bits = 0; bits < 8; bits++) {
     const bool is_named = bits & 1, are_all_down = bits & 2, is_write = bits & 4;
     struct timeline timeline = one_kill();
@@ -314,13 +314,14 @@ Test(evidence, a_write_at_a_killed_node_refutes_the_kill_only_if_the_node_is_cer
     timeline.oks = 1;
     timeline.named_oks = is_named;
     effects_review(history, &timeline);
-    cr_expect_eq(kill.idle, is_write && (is_named || are_all_down), "case %u", bits);
-    cr_expect_eq(kill.doubtful, is_write && !kill.idle, "case %u", bits);
+    cr_expect_eq(kill.idle, is_write, "case %u", bits);
+    cr_expect_eq(strstr(kill.reason, "went on writing") != NULL, is_write && !is_named && !are_all_down,
+                 "case %u: %s", bits, kill.reason);
     history_free(history);
   }
 }
 
-Test(evidence, an_old_build_that_serves_nothing_counts_only_at_a_standby_and_with_a_caveat) {
+Test(evidence, an_old_build_that_serves_nothing_counts_only_at_a_standby) {
   for (unsigned bits = 0; bits < 4; bits++) {
     const bool current_serves = bits & 1, old_serves = bits & 2;
     struct timeline timeline = one_kill();
@@ -335,9 +336,9 @@ Test(evidence, an_old_build_that_serves_nothing_counts_only_at_a_standby_and_wit
     old.evidence = json_pack("{s:i}", "programs_unchanged", 0);
     timeline.faults = &old;
     effects_review(history, &timeline);
-    effects_add_caveats(&timeline, &judgement);
+    effects_add_caveats(&timeline, false, &judgement);
     cr_expect_eq(old.idle, current_serves && !old_serves, "case %u", bits);
-    cr_expect_eq(judgement.count, !old_serves, "case %u", bits);
+    cr_expect_eq(judgement.count, old.idle, "case %u", bits);
     judgement_free(&judgement);
     json_decref(old.evidence);
     history_free(history);

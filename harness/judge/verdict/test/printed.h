@@ -10,7 +10,7 @@
 /* Returns the sentence and then the other lines, until the next call. */
 static inline const char *printed(const json_t *result) {
   static char text[16384];
-  char *remarks = result_remarks(result, IS_HELD, "");
+  char *remarks = result_remarks(result, REMARKS_ALL, "");
   snprintf(text, sizeof text, "%s\n%s", document_string(result, "sentence", ""), remarks);
   free(remarks);
   return text;

@@ -426,15 +426,6 @@ Test(verdict, a_required_situation_must_be_reached) {
   expect(fixture, "vacuous", EXIT_UNKNOWN, "the leader is unknown");
 }
 
-Test(verdict, a_pass_says_that_locks_may_have_been_forgotten) {
-  struct fixture *fixture = fixture_new();
-  struct system_description locks = *system_own();
-  locks.model = (char[]){"lock"};
-  fixture->settings.cluster.system = &locks;
-  fixture->statistics.info = 1;
-  expect(fixture, "valid", EXIT_VALID, "Not checked: whether a client keeps its locks");
-}
-
 static void plant(struct fixture *fixture, enum check check) {
   struct run_evidence *evidence = &fixture->evidence;
   if (check == CHECK_HISTORY)
@@ -496,7 +487,7 @@ Test(verdict, a_violation_beside_a_failed_harness_is_undecided_but_shown) {
   struct fixture *fixture = fixture_new();
   plant(fixture, CHECK_LIVENESS);
   fixture->evidence.error = "disk full";
-  expect(fixture, "none", EXIT_HARNESS, "Undecided: Not live");
+  expect(fixture, "none", EXIT_HARNESS, "Gap: Not live");
 }
 
 Test(verdict, a_violation_after_scattered_sectors_says_how_to_rule_them_out) {
@@ -509,19 +500,26 @@ Test(verdict, a_violation_after_scattered_sectors_says_how_to_rule_them_out) {
   json_decref(event);
 }
 
-static struct fixture *strict_fixture(int64_t client_exits, const char *allowed) {
+static struct fixture *fixture_with_gap(const char *allowed) {
   struct fixture *fixture = fixture_new();
-  fixture->settings.strict = (struct strictness){true, {{allowed}, allowed != NULL}};
-  fixture->settings.leave_out = (struct flag_list){{"list"}, 1}; /* This caveat does not weaken a pass. */
-  fixture->strength.client_exits = client_exits;
+  fixture->settings.strict = (struct strictness){false, {{allowed}, allowed != NULL}};
+  static json_t *evidence;
+  evidence = evidence ?: json_pack("{s:i}", "programs_unchanged", 1);
+  fixture->faults[1].evidence = evidence;
   return fixture;
 }
 
-Test(verdict, strict_rejects_a_pass_with_a_weakening_caveat) {
-  expect(strict_fixture(0, NULL), "valid", EXIT_VALID, "[left-out]");
-  expect(strict_fixture(50, NULL), "vacuous", EXIT_UNKNOWN, "--allow client-exits accepts it");
-  expect(strict_fixture(50, "torn-end,client-exits"), "valid", EXIT_VALID, "[client-exits, weakens a pass]");
-  struct fixture *fixture = strict_fixture(50, NULL);
+Test(verdict, a_gap_rejects_a_pass_unless_it_is_allowed_and_never_hides_a_violation) {
+  expect(fixture_with_gap(NULL), "vacuous", EXIT_UNKNOWN, "--allow unconfirmed-builds");
+  expect(fixture_with_gap("torn-end,unconfirmed-builds"), "valid", EXIT_VALID, "[unconfirmed-builds]");
+  struct fixture *fixture = fixture_with_gap(NULL);
   fixture->check.verdict = VERDICT_INVALID;
   expect(fixture, "invalid", EXIT_INVALID, "Not linearizable");
+}
+
+Test(verdict, a_note_leaves_even_a_strict_pass) {
+  struct fixture *fixture = fixture_new();
+  fixture->settings.strict = (struct strictness){true};
+  fixture->settings.leave_out = (struct flag_list){{"list"}, 1};
+  expect(fixture, "valid", EXIT_VALID, "[left-out]");
 }

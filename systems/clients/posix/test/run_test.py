@@ -12,7 +12,7 @@ from pathlib import Path
 
 BIN = os.environ["ASSAY_BIN"]
 MOUNT = "it's a $mount\n"
-TWICE = "--dir", MOUNT, "--dir", "other"
+TWICE = "--dir", MOUNT, "--dir", "other", "--allow=uncompared-mounts"
 SHORT = "--time=1s", "--final=0s", "--floor=10"
 FEW_FUNCTIONS = "--leave-out=link,create,mkdir,rename,unlink,rmdir,lstat,readdir"  # A slow run misses a rare success.
 UNTIL_FOUND = "--time=100s", "--final=0s", "--stop-at-first"
@@ -56,7 +56,7 @@ class Quick(Fixture):
     def test_a_local_file_system_is_valid(self):
         output = self.expect(0, *TWICE, *SHORT, "--no-compress", "--pcap")
         self.assertIn("the final read found no lost write", output)
-        self.assertRegex(output, r"\nCaveat: .* and other share one cache")
+        self.assertRegex(output, r"\nNote: .* and other share one cache")
         self.assertEqual(output.count("--pcap does not apply"), 1, output)
         self.assertNotIn("primary", output)
         subprocess.run([BIN + "/assay-verify", "history.jsonl", "certificate"], cwd=self.latest, check=True)

@@ -1,0 +1,38 @@
+/* locks.c: judges the locks that clients held across a crash without using them (workloads/cold_lock.h). */
+#include "harness/judge/verdict/internal.h"
+
+static bool has_restart_after(const struct timeline *timeline, int64_t time_ns) {
+  for (size_t i = 0; i < timeline->fault_count; i++) {
+    const struct timeline_fault *fault = &timeline->faults[i];
+    if (timeline_fault_counts(fault) && timeline_fault_restarts(fault) && fault->installed_ns > time_ns)
+      return true;
+  }
+  return false;
+}
+
+/* A lock that is gone is no violation, because an unknown outcome or a lease may have ended its session. But
+ * the run has then not shown that locks survive. */
+bool judge_cold_locks(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct timeline *timeline = evidence->timeline;
+  const json_t *lock, *gone = NULL;
+  bool has_decided = false;
+  size_t i;
+  json_array_foreach(timeline->cold_locks, i, lock) {
+    if (!has_restart_after(timeline, document_integer(lock, "acquired_ns", INT64_MAX)))
+      continue;
+    has_decided |= !document_is(lock, "state", "untried");
+    if (document_is(lock, "state", "gone"))
+      gone = lock;
+  }
+  if (gone)
+    entry_say(
+        add_caveat(
+            judgement, "unchecked locks",
+            "The lock %s was free after a restart of nodes, although the client that held it still ran.",
+            shown(document_string(gone, "key", "?"))),
+        "Either the system forgot it, or its session or lease ended; the client must then exit.");
+  else if (timeline->cold_locks && !has_decided && has_restart_after(timeline, 0))
+    add_caveat(judgement, "unchecked locks",
+               "No lock was both acquired before a restart of nodes and tried after it.");
+  return false;
+}
