@@ -71,7 +71,7 @@ harness_sources(campaign rerun.c series.c)
 harness_sources(campaign/jobs capacity.c jobs.c overload.c)
 harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)
 harness_sources(campaign/search control.c earlier.c episodes.c findings.c gaps.c identity.c kinds.c known.c merge.c pacing.c pool.c
-  report.c rotation.c runs.c search.c strategy.c summary.c turns.c variations.c violations.c)
+  episode_faults.c report.c rotation.c runs.c search.c strategy.c summary.c turns.c variations.c violations.c)
 harness_sources(master masters.c)
 harness_sources(master/admin admin.c backup.c journal.c mount.c report.c)
 harness_sources(master/bench bench.c cases.c checker.c histogram.c load.c machine.c master.c report.c scale.c schedule.c work.c)

@@ -18,11 +18,13 @@ struct judge_settings {
   bool json, verbose;
 };
 
-static int add_allowed(const struct flag_list *allowed, struct settings *settings, struct error *error) {
+static int add_allowed(const struct flag_list *allowed, struct stored_run *stored, struct error *error) {
+  struct settings *settings = &stored->settings;
   struct flag_list *own = &settings->strict.allowed;
   if (allowed->count == 0)
     return 0;
-  struct words shapes = rotation_shape_names(settings);
+  /* Only the evidence says which model a run had. */
+  struct words shapes = stored->evidence.lacking ? (struct words){0} : rotation_shape_names(settings);
   const int status = situations_check_allowed(&(struct strictness){.allowed = *allowed}, &shapes, error);
   words_free(&shapes);
   for (size_t i = 0; i < allowed->count && own->count < FLAG_LIST_MAX; i++)
@@ -41,7 +43,7 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
     return error_set(error, ERR_IO, "%s is still running: wait until it ends", evidence->run);
   stored->settings.time_budget_ns = settings->time_budget_ns ?: stored->settings.time_budget_ns;
   stored->settings.memory_budget = settings->memory_budget ?: stored->settings.memory_budget;
-  if (add_allowed(&settings->allowed, &stored->settings, error) != 0)
+  if (add_allowed(&settings->allowed, stored, error) != 0)
     return ERR_BAD_INPUT;
   const bool can_store = !evidence->lacking && access(evidence->run, W_OK) == 0;
   if (is_open && !can_store)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "harness/campaign/search/episode_faults.h"
 #include "harness/campaign/search/kinds.h"
 #include "harness/common/document.h"
 #include "harness/judge/situations/situations.h"
@@ -78,111 +79,6 @@ static bool is_first_run(const struct strategy *strategy, size_t episode) {
 }
 
 /* ---- Faults ---- */
-
-struct episode_faults {
-  struct pool_subset faults, strikes;
-};
-
-/* A system may rely on a node that stays up. If it is reduced to one node, it therefore gets only the faults
- * that are allowed to hit all nodes. */
-static bool suits_one_node(const struct pool_fault *entry) {
-  return pool_is_usable(entry) && (entry->fault->aim == aim_at_all || entry->fault->kind == FAULT_UPGRADE);
-}
-
-/* Returns false if the episode is impossible. */
-static bool find_faults(const struct strategy *strategy, const struct episode *episode, enum variation size,
-                        struct episode_faults *found) {
-  bool (*const test)(const struct pool_fault *) =
-      size == VARIATION_ONE_NODE ? suits_one_node : pool_is_usable;
-  const struct fault_pool *pool = &strategy->pool;
-  const struct pool_subset partner = pool_select(pool, episode->partner ?: "none", test);
-  found->faults = pool_select(pool, episode->faults, test);
-  found->strikes = pool_select(pool, episode->strikes ?: "none", test);
-  for (size_t i = 0; i < pool->count && !episode->faults; i++)
-    if (fault_is_crash_point(pool->faults[i].fault))
-      pool_subset_remove(&found->faults, i);
-  if (!episode->faults)
-    return found->faults.count > 0 || pool_select(pool, NULL, pool_is_allowed).count == 0;
-  if (found->faults.count == 0)
-    found->faults = pool_select(pool, episode->substitutes, test);
-  if (episode->is_of_named && size != VARIATION_ONE_NODE && !strategy->has_given_up_named)
-    found->faults = pool_pending_named(pool);
-  if (episode->is_of_named && size != VARIATION_ONE_NODE && found->faults.count == 0)
-    found->faults = turns_neglected_name(&strategy->turns, pool, strategy->time_ns / 2);
-  if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
-      (episode->premise && pool_select(pool, episode->premise, test).count == 0) ||
-      (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))
-    return false;
-  for (size_t i = 0; i < pool->count; i++)
-    found->faults.has[i] |= partner.has[i];
-  found->faults.count += partner.count;
-  return true;
-}
-
-static struct pool_subset faults_of_kind(const struct strategy *strategy, struct pool_subset faults,
-                                         unsigned kind) {
-  const struct pool_subset own = turns_faults(&strategy->pool, kind);
-  for (size_t i = 0; i < strategy->pool.count; i++)
-    if (!own.has[i])
-      pool_subset_remove(&faults, i);
-  return faults;
-}
-
-/* Returns the episode that is made for the turn of one kind, or else that of the named faults. */
-static size_t episode_of_turn(const struct strategy *strategy, unsigned kinds) {
-  size_t named = 0;
-  for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
-    struct episode_faults found;
-    if (episodes[i].is_of_named)
-      named = i;
-    if (episodes[i].is_turn && __builtin_popcount(kinds) == 1 &&
-        find_faults(strategy, &episodes[i], VARIATION_NONE, &found) &&
-        faults_of_kind(strategy, found.faults, kinds).count > 0)
-      return i;
-  }
-  return named;
-}
-
-/* Returns the faults from which the turn of a kind chooses: those of its episode, or else those that the user
- * has named, or else any. A crash point needs settings of its own, so it is the last resort. */
-static struct pool_subset candidates_of_turn(const struct strategy *strategy, unsigned kind) {
-  const struct fault_pool *pool = &strategy->pool;
-  const struct episode *episode = &episodes[episode_of_turn(strategy, kind)];
-  struct episode_faults found;
-  if (episode->is_turn && find_faults(strategy, episode, VARIATION_NONE, &found))
-    return faults_of_kind(strategy, found.faults, kind);
-  struct pool_subset faults = faults_of_kind(strategy, pool_pending_named(pool), kind);
-  if (faults.count > 0)
-    return faults;
-  faults = turns_faults(pool, kind);
-  for (size_t i = 0; i < pool->count; i++)
-    if (fault_is_crash_point(pool->faults[i].fault))
-      pool_subset_remove(&faults, i);
-  return faults.count > 0 ? faults : turns_faults(pool, kind);
-}
-
-/* The run goes on until each fault of its list has taken effect, so it gets one for each kind. A fault on all
- * nodes cannot miss the one that keeps the data. */
-static struct pool_subset faults_of_turns(const struct strategy *strategy, struct random *random,
-                                          unsigned kinds) {
-  struct pool_subset chosen = {0};
-  for (size_t bit = 0; bit < KINDS_MAX; bit++) {
-    if (!(kinds >> bit & 1))
-      continue;
-    const struct pool_subset candidates = candidates_of_turn(strategy, 1u << bit);
-    size_t best = 0, seen = 0;
-    bool hits_all = false;
-    for (size_t i = 0; i < strategy->pool.count && !hits_all; i++) {
-      hits_all = candidates.has[i] && strategy->pool.faults[i].fault->aim == aim_at_all;
-      if (hits_all || (candidates.has[i] && random_below(random, ++seen) == 0))
-        best = i;
-    }
-    assert(candidates.has[best]);
-    chosen.has[best] = true;
-    chosen.count++;
-  }
-  return chosen;
-}
 
 static bool repeats_finding(const struct strategy *strategy, unsigned kinds) {
   for (size_t i = 0; i < strategy->hiding_count; i++)
@@ -292,9 +188,9 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   struct settings *settings = &run->settings;
   struct episode_faults found = {0};
   if (run->turns != 0) {
-    found.faults = faults_of_turns(strategy, random, run->turns);
+    found.faults = episode_faults_of_turns(strategy, random, run->turns);
   } else {
-    const bool is_possible = find_faults(strategy, episode, run->size, &found);
+    const bool is_possible = episode_find_faults(strategy, episode, run->size, &found);
     assert(is_possible);
   }
   for (size_t i = 0; i < strategy->pool.count; i++)
@@ -363,7 +259,8 @@ static size_t choose_episode(const struct strategy *strategy) {
     struct episode_faults found;
     int64_t spent_ns = planned_ns(strategy, i);
     const bool is_idle = state->running_ns == 0; /* Otherwise its next result may change what it needs. */
-    if (!find_faults(strategy, &episodes[i], VARIATION_NONE, &found) || (episodes[i].is_of_named && !is_idle))
+    if (!episode_find_faults(strategy, &episodes[i], VARIATION_NONE, &found) ||
+        (episodes[i].is_of_named && !is_idle))
       continue;
     if (is_idle && (state->has_advanced || goal_needs_probe(&state->goal)))
       spent_ns /= 4;
@@ -395,7 +292,7 @@ void strategy_order_episodes(struct strategy *strategy) {
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
     struct episode_faults found;
     is_dealt[i] = !episodes[i].is_of_named && (i > 0 || strategy->pacing.failover_ns > 0) &&
-                  find_faults(strategy, &episodes[i], VARIATION_NONE, &found);
+                  episode_find_faults(strategy, &episodes[i], VARIATION_NONE, &found);
   }
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
     int64_t rank = 0;
@@ -410,7 +307,7 @@ void strategy_order_episodes(struct strategy *strategy) {
 static bool is_untried(const struct strategy *strategy, size_t episode) {
   struct episode_faults found;
   return strategy->episodes[episode].spent_ns + strategy->episodes[episode].covered_ns == 0 &&
-         find_faults(strategy, &episodes[episode], VARIATION_NONE, &found);
+         episode_find_faults(strategy, &episodes[episode], VARIATION_NONE, &found);
 }
 
 bool strategy_has_tried_all(const struct strategy *strategy) {
@@ -459,8 +356,8 @@ static void vary(const struct strategy *strategy, struct random *random, struct 
   if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
     *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
   struct episode_faults found;
-  if (run->turns == 0 && is_available(strategy, size) && find_faults(strategy, episode, size, &found) &&
-      variation_apply(size, &run->settings))
+  if (run->turns == 0 && is_available(strategy, size) &&
+      episode_find_faults(strategy, episode, size, &found) && variation_apply(size, &run->settings))
     run->size = size;
   /* The trials were made one by one, so two variations that needed one are not combined. */
   if (is_available(strategy, load) && !(run->size != VARIATION_NONE && variation_needs_trial(load)) &&

@@ -249,12 +249,15 @@ void requested_explain_refusal(const struct settings *settings, const json_t *re
   const size_t count = json_array_size(refused);
   const char *fallback = settings->cluster.provider_reason;
   struct bytes names = {0};
+  /* A fault that the command line names is better removed from it. */
+  struct words given =
+      words_of_lists((const char *const[]){settings->nemesis_given ? settings->nemesis : NULL, NULL});
   bytes_append_format(text, "%s cannot be injected:", count == 1 ? "a requested fault" : "requested faults");
   for (size_t i = 0; i < count; i++) {
     const json_t *one = json_array_get(refused, i);
     const char *name = document_string(one, "fault", "?");
     const int entry = (int)document_integer(one, "entry", 0);
-    if (entry == 0)
+    if (entry == 0 && !words_have(&given, name))
       bytes_append_format(&names, "%sfault:%.*s", names.size > 0 ? "," : "", (int)strcspn(name, "@"), name);
     if (i >= FAULTS_LISTED_MAX)
       continue;
@@ -267,9 +270,9 @@ void requested_explain_refusal(const struct settings *settings, const json_t *re
     bytes_append_format(text, "\n  and %zu more", count - FAULTS_LISTED_MAX);
   if (fallback[0] != '\0')
     bytes_append_format(text, "\nThe provider is host because namespaces are unavailable: %s", fallback);
-  /* A fault that the command line names is better removed from it. */
-  if (names.size > 0 && !settings->nemesis_given && settings->paces.count == 0)
+  if (names.size > 0 && settings->paces.count == 0)
     bytes_append_format(text, "\nTo test without %s, pass --allow %s", count == 1 ? "it" : "them",
                         (const char *)names.data);
+  words_free(&given);
   bytes_free(&names);
 }

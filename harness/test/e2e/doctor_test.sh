@@ -64,7 +64,7 @@ injects_available() {
   "$1" "$assay" doctor --json 2>/dev/null | jq '{schedule: 1, faults: [.families[] | select(.available) |
     {partition: "partition-one", link: "link-delay", clock: "clock-jump-forward", disk: "disk-slow-one"}[.name] |
     values | {fault: ., at_ms: 0, for_ms: 200}]}' >"$scratch/available.json"
-  result=$("$1" "$assay" run --json --schedule "$scratch/available.json" "${short[@]}" 2>"$scratch/text") ||
+  result=$("$1" "$assay" run --json --schedule "$scratch/available.json" --allow missed-faults "${short[@]}" 2>"$scratch/text") ||
     fail "$1: the run exited $?: $(cat "$scratch/text")"
   check "$result" '[.faults | to_entries[] | select(.value.installed == 1) | .key] | sort ==
     ([$wanted[0].faults[].fault] | sort) and length > 0' --slurpfile wanted "$scratch/available.json"
@@ -101,10 +101,11 @@ fi
 expect 2 'partition +ok' with_false_devices "$assay" doctor disk
 expect 0 'Linearizable' without_devices "$assay" run "${short[@]}"
 
-# A fault mix continues without its unavailable faults, and prints one notice before the cluster starts.
-expect 0 '^continuing without disk: cannot open /dev/fuse' without_devices "$assay" run --nemesis storage --fault-interval 200ms "${short[@]}"
+# A mix asks for each of its families. If one is waived, it prints one notice before the cluster starts.
+expect 2 'pass --allow fault:disk' without_devices "$assay" run --nemesis storage --time 1h --store "$store"
+expect 0 '^continuing without disk: cannot open /dev/fuse' without_devices "$assay" run --nemesis storage --allow fault:disk --fault-interval 200ms "${short[@]}"
 check "$(jq -s 'map(.event | select(. == "notice" or . == "cluster"))' "$store/latest/events.jsonl")" '. == ["notice", "cluster"]'
-result=$(without_devices "$assay" run --json --nemesis storage "${short[@]}" --fault-interval 1m 2>/dev/null)
+result=$(without_devices "$assay" run --json --nemesis storage --allow unavailable-faults,missed-faults "${short[@]}" --fault-interval 1m 2>/dev/null)
 check "$result" '(.faults_missing.disk | contains("/dev/fuse")) and (.faults_unavailable | keys == ["disk"])'
 result=$(without_devices "$assay" run --json --nemesis storage,disk --time 1h --store "$store" 2>/dev/null)
 check "$result" '[.faults_owed[].fault] == ["disk"]'

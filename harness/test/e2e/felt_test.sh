@@ -48,11 +48,13 @@ expect 2 'no node synced' under disk-power-loss-all
 describe "start /usr/bin/python3 -m http.server -b 127.0.0.1 & exec env -u LD_PRELOAD $serve" "clock shim"
 expect 2 'did not read the wrong clock' under clock-jump-forward "$first"
 jq '.faults += [{fault: "pause", targets: ["n2"], at_ms: 400, for_ms: 100}]' faults.json >both.json
-OWN_PORT=6379 expect 0 'Not exercised: fault:clock-jump-forward' run --schedule both.json
-expect 2 'not every requested fault' run --schedule both.json --require required-faults
+OWN_PORT=6379 expect 2 'no clock-jump-forward took effect' run --schedule both.json
+expect 0 'not exercised: .*fault:clock-jump-forward' "$assay" judge "$store/latest" --allow fault:clock-jump-forward
 describe "start exec \${BUILD:-} $serve"
 expect 2 'old build exited' under old-build "$first" --old BUILD=/bin/false
-expect 0 'Caveat: With --old, n1 ran the same' under old-build "$first" --old BUILD=/usr/bin/env
+expect 2 'n1 ran the same executable' under old-build "$first" --old BUILD=/usr/bin/env
+describe "start exec \${BUILD:-} $serve" 'version echo "${BUILD:-current}"'
+expect 0 '' under old-build "$first" --old BUILD=/usr/bin/env
 
 expect_nothing_left "after the runs"
 finish

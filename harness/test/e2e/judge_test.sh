@@ -65,7 +65,8 @@ done
 for archive in "$released"/*/*runs.tar.zst; do
   rm -rf old && mkdir old && tar -xf "$archive" -C old
   while read -r result; do
-    "$assay" judge --json "$(dirname "$result")" >again 2>output
+    # A stored run has one directory for both of its mounts.
+    "$assay" judge --json --allow uncompared-mounts "$(dirname "$result")" >again 2>output
     [ "$(jq -c '[.verdict, .violation]' again)" = "$(jq -c '[.verdict, .violation]' "$result")" ] ||
       fail "$archive, $result: $(cat output)"
     [ -e "${result%/*}/evidence.json" ] || grep -q "'situations' was not repeated" output || fail "$archive, $result: $(cat output)"

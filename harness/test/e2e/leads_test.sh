@@ -10,7 +10,7 @@ holds() { expect 0 true jq -e "$1" "$store/latest/result.json"; }
 
 # The client adds only if ASSAY_WORKLOAD names the counter, and otherwise the sums are wrong.
 # A pause would not do as the follow-up: the primary's next claim counts as an election, which may get n2 a fault.
-expect 0 'A leader .n1. acknowledged .* writes while it was cut off.*--until-failover' run --workload counter --time 6s \
+expect 0 'A leader .n1. acknowledged .* writes while it was cut off.*ended the partition first' run --workload counter --time 6s \
   --nemesis partition-primary --fault-duration 1s --fault-interval 100ms --follow-up partition-one --require follow-up,non-idempotent
 holds '.evidence.isolated_writes > 0 and any(.situations[]; .name == "removal" and (.reached | not))'
 expect 0 '^n1$' jq -r '[.faults[].targets[]] | unique | join(",")' "$store/latest/schedule.json"

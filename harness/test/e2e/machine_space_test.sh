@@ -17,7 +17,7 @@ given size=16m "$restart fallocate -l 20M big || exit" 3 'too little disk space.
 given size=16m 'fallocate -l 9M "$(mktemp -p "$DATA")" 2>/dev/null || exit' 3 'too little disk space.*a file of 9'
 given size=16m "$restart head -c 20M /dev/zero >big 2>/dev/null" 3 'too little disk space'
 given nr_inodes=99 "$restart touch \$(seq 99) 2>/dev/null || exit" 3 'too little disk space.*inodes'
-given size=16m "$restart exit" 1 'Caveat: The test machine had only'
+given size=16m "$restart exit" 1 'Note: The test machine had only'
 given size=16m "$restart fallocate -l 20M big 2>own.log || exit" 3 'own.log says so'
 given size=2g "$restart fallocate -l 1T big || exit" 1 'Not live'
 finish

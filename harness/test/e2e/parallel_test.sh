@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Tests --jobs, --continue, --shard and `assay merge`, with a stub in place of each run.
 source "$(dirname "$0")/lib.sh"
+needs namespaces # A search asks the machine for its faults before the first run.
 mkdir "$scratch/bin" "$scratch/db"
 cp "$(dirname "$0")/../../campaign/jobs/test/stub.py" "$scratch/bin/assay"
 cd "$scratch" || exit 1
@@ -36,7 +37,7 @@ is "$(peak) $(starts)" '4 9'
 given '' 0 'No new finding in 12 runs: 12 valid' "${search[@]}"
 is "$(peak) $(jq -c '[.runs[].seed]' $summary)" '4 [1,2,3,4,5,6,7,8,9,10,11,12]'
 given '' 0 '' --for 1h --seeds 1..4 --jobs 4
-is "$(episodes)" isolation,outage,rejoin,stall
+is "$(episodes)" isolation,outage,shutdown,stall
 
 for flags in '--seeds 1..2 --jobs 0' '--seeds 1..2 --jobs many' '--jobs 2' '--seeds 1..2 --shard 1/2' '--for 1m --shard 0/2' \
   '--for 1m --shard 3/2' '--for 1m --shard 1/2x' '--for 1m --seeds 1..2 --shard 1/3' '--for 1m --continue absent.json' \
@@ -53,8 +54,7 @@ describe
 
 # ---- Overload ----
 overload() { # ARGUMENTS…
-  given 'crowded:dead' 0 '^Caveat in .*repeated alone.*\[overload, weakens' "$@"
-  given 'crowded:dead' 2 'strict' "$@" --strict --seeds 1..4
+  given 'crowded:dead' 0 '^Note in .*repeated alone.*\[overload' "$@"
   given 'crowded:failed' 0 'passed alone; continuing with 2 runs' "$@" --strict
   given 'seed_2_.*crowded:dead seed_2_:waited' 1 'no recovery' "$@"
   given 'seed_2_.*crowded:exit' 2 'did not recur alone' "$@"
@@ -107,14 +107,14 @@ for signal in TERM KILL; do
   await_text $summary '"lost data"' $! && await_text calls '^hang' $! && await_text calls '^end [0-9]+ 2 ' $!
   kill -$signal $!
   wait $! 2>/dev/null
-  is "$? $(titles) $(jq .interrupted $summary)" "$([ $signal = TERM ] && echo 1 || echo 137) lost data (partition) true"
+  is "$? $(titles) $(jq .interrupted $summary)" "$([ $signal = TERM ] && echo 1 || echo 137) lost data (kill) true"
   junit_agrees 1
   expect_nothing_left "after SIG$signal"
 done
 
 # ---- Continuing ----
-first() { given "$1" "$2" '' --for 1h --seeds 1..5; cp $summary earlier.json; }
-next() { given '' "$1" "$2" --for 1h --seeds 11..12 --continue earlier.json "${@:3}"; }
+first() { given "$1" "$2" '' --for 1h --seeds 1..5 --allow missed-faults; cp $summary earlier.json; }
+next() { given '' "$1" "$2" --for 1h --seeds 11..12 --continue earlier.json --allow missed-faults "${@:3}"; }
 first '' 0
 next 2 'only guided this one, because the description has no `version`' --require overlap
 describe 'version echo ${VERSION-1}' '# No known bugs'
@@ -123,7 +123,7 @@ is "$(episodes)" isolation,outage,rejoin,shutdown,stall
 next 0 'in 2 runs: 2 valid. The coverage includes 5 earlier runs' --require overlap
 is "$(episodes)" isolation,outage,rejoin,shutdown,stall,swarm
 VERSION=2 next 2 'because it tested another version.*--require overlap was not met' --require overlap
-is "$(episodes) $(jq .earlier_runs $summary)" 'isolation,swarm 0'
+is "$(episodes) $(jq .earlier_runs $summary)" 'isolation,shutdown 0'
 MODE=fast next 2 "other values of the system's variables" --require overlap
 next 2 'other settings' --require overlap --consistency sequential
 echo two >db/server
@@ -151,10 +151,10 @@ shard() { BUGS=$2 expect "$3" "${4-}" "$driver" run --system ./db --for 1h --see
 merge() { expect "$1" "$2" "$driver" merge --junit junit.xml "${@:3}"; junit_agrees "$1"; }
 flags=(--require overlap)
 shard 1 '' 0 && shard 2 '' 0 && shard 3 '' 0
-is "$(grep -l 'Left to assay merge: --require overlap' shard-*/search-db.json | wc -l)" 1
+is "$(grep -l 'Left to assay merge: --require overlap' shard-*/search-db.json | wc -l)" 2
 mv db hidden
 merge 0 '^No new finding in 9 runs: 9 valid' shard-* shard-1/searches
-is "$(jq -c '[.runs[].seed] | sort' merged.json) $(episodes merged.json)" '[1,2,3,4,5,6,7,8,9] isolation,outage,rejoin,shutdown,stall,swarm'
+is "$(jq -c '[.runs[].seed] | sort' merged.json) $(episodes merged.json)" '[1,2,3,4,5,6,7,8,9] isolation,outage,rejoin,shutdown,stall'
 is "$(jq '[.faults[].count] | add' merged.json)" "$(jq -s '[.[].faults[].count] | add' shard-*/search-db.json)"
 mv hidden db
 cp merged.json earlier.json

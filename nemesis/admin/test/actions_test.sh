@@ -16,7 +16,7 @@ expect_done 'begin n2,end n2,begin n2,end n2'
 expect 2 '' under "$(entry action-bad 300)"
 expect_done undone
 expect 2 '' run --nemesis action-slow --fault-interval 200ms
-expect 0 '' run --nemesis action-good,action-bad --fault-interval 100ms --fault-duration 100ms
+expect 2 'no action-bad occurred' run --nemesis action-good,action-bad --fault-interval 100ms --fault-duration 100ms
 holds 'count("fault:action-good") > 0 and count("fault:action-bad") == 0 and .faults["action-bad"].failed > 0'
 rm "$DONE"
 expect 64 'action-good, action-bad' run --nemesis action-god

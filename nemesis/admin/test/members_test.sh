@@ -11,7 +11,7 @@ grep -q 'joining as new with n1 n2 n3 n4' "$latest/nodes/n1/log" || fail "n1 did
 grep -q 'joining as new with n1 n2 n3$' "$latest/nodes/n3/log" || fail "n3 was not replaced"
 
 if have fuse; then
-  loss='{"fault": "disk-power-loss-one", "at_ms": 3000, "for_ms": 100, "targets": ["n2"], "numbers": {"keeps": 0}}'
+  loss='{"fault": "disk-power-loss-one", "at_ms": 3000, "for_ms": 100, "targets": ["n2"], "numbers": {"keeps": 0}, "optional": true}'
   expect 0 '' under "$(entry membership-wipe 300 n2), $loss" --synced-start --time 9s
 fi
 EXITS_EARLY=yes expect 0 '' under '{"fault": "membership-remove-one", "at_ms": 300}' # It is healed after the load.

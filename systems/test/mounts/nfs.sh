@@ -88,7 +88,7 @@ case_retransmission() {
 
 case_warnings() {
   for n in 1 2; do mount -t nfs -o vers=4.2 $EXPORT /mnt/nfs$n; done
-  expect_run 0 'Caveat: .* share one cache' "${mounts[@]}" --time 5s
+  expect_run 2 'Vacuous: .* share one cache' "${mounts[@]}" --time 5s
   unmount
   for n in 1 2; do mount -t nfs -o vers=4.2,nosharecache $EXPORT /mnt/nfs$n; done
   expect 0 'are one NFS 4 client' "$assay-posix" guard 1 /mnt/nfs{1,2}

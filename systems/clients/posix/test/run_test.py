@@ -219,7 +219,7 @@ class Runs(Fixture):
             self.assertRegex(output, rf"\[\d+\] index \d+ +{function} ")
 
     def test_a_file_system_without_links_is_valid(self):
-        self.assertIn("link is unsupported", self.expect(0, *TWICE, *SHORT, DEFECT="no-links"))
+        self.assertIn("link is unsupported", self.expect(0, *TWICE, *SHORT, "--verbose", DEFECT="no-links"))
 
     def test_links_stay_in_use_if_only_some_fail_with_eperm(self):
         output = self.expect(0, *TWICE, *SHORT, "--verbose", DEFECT="vague-links")
@@ -305,15 +305,15 @@ class NetworkMounts(Fixture):
 
     def test_a_search_repeats_the_warnings_of_its_runs(self):
         self.assertRegex(self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--for=1s", "--workload=posix"),
-                         "Caveat in 1 run.* share one cache")
+                         "Note in 1 run.* share one cache")
 
-    def test_a_pass_at_the_level_writes_counts_corrupt_reads(self):
-        output = self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--consistency=writes", "--settle=1ms", DEFECT="corrupt-once")
-        self.assertRegex(output, r"Caveat: \d+ reads? returned corrupt contents")
+    def test_a_corrupt_read_violates_even_the_level_writes(self):
+        output = self.expect(1, *TWICE, *SHORT, FEW_FUNCTIONS, "--consistency=writes", "--settle=1ms", DEFECT="corrupt-once")
+        self.assertRegex(output, r"\d+ reads? returned contents that no write stored")
 
     def test_a_pass_counts_the_retransmissions(self):
         output = self.expect(0, *TWICE, *SHORT, FEW_FUNCTIONS, "--rate=300", DEFECT="repeated")
-        self.assertRegex(output, r"Caveat: \d+ changes returned an error but may have taken effect")
+        self.assertRegex(output, r"Note: \d+ changes returned an error but may have taken effect")
 
 
 if __name__ == "__main__":

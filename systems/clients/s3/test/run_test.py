@@ -96,7 +96,7 @@ class RunTest(unittest.TestCase):
 
     def test_a_pass_says_that_listings_have_another_order(self):
         self.store.defect = "descends"
-        self.assertRegex(self.finish(self.start(*SHORT), 0), "Caveat.*lexicographical order")
+        self.assertRegex(self.finish(self.start(*SHORT), 0), "Note.*lexicographical order")
 
     def test_uploads_that_never_complete_do_not_pass(self):
         self.store.intercept = refusing(is_completion, 400, "InvalidPart")

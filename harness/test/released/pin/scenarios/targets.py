@@ -69,7 +69,7 @@ def _directory(session: Session) -> None:
     mount = session.scratch / "mount"
     mount.mkdir()
     session.write("command.json", json.dumps(COMMAND))
-    flags = "--dir mount --dir mount --schedule command.json"
+    flags = "--dir mount --dir mount --allow uncompared-mounts --schedule command.json"
     _run(session, "valid directory", f"{flags} --inject 'env >inject.env' --heal 'env >heal.env'")
     session.note("directory after a run", f"entries {len(list(mount.iterdir()))}")
     session.pin_names("logs of a run with fault commands", "valid-directory/latest/logs")
