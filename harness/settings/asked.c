@@ -15,7 +15,8 @@ bool asked_is_ruled_out(const struct settings *settings, const struct fault *fau
                         .has_commands = settings->inject != NULL};
   for (enum capability i = 0; i < CAPABILITIES; i++)
     if (CAPABILITY_BIT(i) & CAPABILITIES_OF_MEMBERS)
-      facts.lacks[i] = system_lacks_members(system, facts.nodes, i);
+      facts.lacks[i] =
+          cluster->journal.is_shared ? SHARED_HAS_NO_MEMBERS : system_lacks_members(system, facts.nodes, i);
   if (!system->can_transfer)
     facts.lacks[CAN_TRANSFER] = "the description lacks `questions transfer`";
   if (!system->traits.reports_snapshots)

@@ -64,6 +64,8 @@ static const char *lacks_spare(const struct cluster *cluster) {
 }
 
 const char *cluster_lacks_members(const struct cluster *cluster, enum capability capability) {
+  if (cluster->sidecar_count > 0)
+    return SHARED_HAS_NO_MEMBERS;
   const char *of_system = system_lacks_members(cluster->system, cluster->initial_members, capability);
   if (of_system)
     return of_system;

@@ -39,6 +39,7 @@ enum capability {
 #define CAPABILITIES_OF_MEMBERS                                                                              \
   (CAPABILITY_BIT(CAN_TRANSFER) | CAPABILITY_BIT(CAN_MEMBERS) | CAPABILITY_BIT(CAN_SPARE) |                  \
    CAPABILITY_BIT(CAN_DEMOTE))
+#define SHARED_HAS_NO_MEMBERS "a shared journal has no members to change: use --journal raft"
 
 /* The state of a node, as last polled by the cluster's owner. */
 struct node_facts {

@@ -21,7 +21,7 @@ def search_rows(search: Record, output: Path) -> list[Row]:
     """Returns a row for the search, and one for each run that explains why it did not pass."""
     verdict = search["verdict"] or "failed"
     warnings = [warning for result in scan_records(output) for warning in run_warnings(result)]
-    caveats = [f"{caveat['status']} ({caveat['name']}): {caveat['text']}" for caveat in search.get("caveats", [])]
+    caveats = [f"{caveat.get('kind', 'note')} ({caveat['name']}): {caveat['text']}" for caveat in search.get("caveats", [])]
     rows = [Row("search", verdict, "\n".join([search["sentence"], *caveats]), warnings=warnings)]
     for finding in search["findings"]:
         if not finding["known"]:

@@ -287,7 +287,7 @@ class ActionTest(unittest.TestCase):
         self.assertIn("history-1-a.jsonl", job.artifacts["mine"])
         self.assertNotRegex(job.summary + "".join(path.read_text() for path in Path(job.outputs["results"]).iterdir()), "up-[78]")
 
-    def test_missing_default_faults_are_a_warning(self) -> None:
+    def test_missing_default_faults_fail_the_job_unless_they_are_allowed(self) -> None:
         self.wrapper = WITHOUT_NAMESPACES
         if subprocess.run([*self.wrapper, "true"], capture_output=True).returncode != 0:
             self.wrapper = []  # This machine forbids namespaces by itself.
@@ -295,10 +295,12 @@ class ActionTest(unittest.TestCase):
         with open(self.workspace / "toy/system", "a") as description:
             description.write("faults partition,pause\n")
         job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS})
+        self.assert_result(job, 2, "vacuous")
+        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --allow fault:partition"})
         self.assert_result(job, 0, "valid")
         self.assertRegex(job.log, "\n::warning title=Assay::No partition fault could be injected: .*namespaces")
         self.assertIn("## Assay: valid\n\n> [!WARNING]\n> No partition fault", job.summary)
-        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --provider host"})
+        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --provider host --allow fault:partition"})
         self.assert_result(job, 0, "valid")
         self.assertNotIn("could be injected", job.log + job.summary)
 
