@@ -50,6 +50,7 @@ const struct warning_kind warning_kinds[] = {
     {"idle-faults", LINE_NOTE},
     {"isolated-writes", LINE_NOTE},
     {"late-writes", LINE_NOTE},
+    {"lapsed-locks", LINE_NOTE},
     {"left-out", LINE_NOTE},
     {"low-disk-space", LINE_NOTE},
     {"missed-availability-bound", LINE_NOTE},

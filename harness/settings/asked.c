@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nemesis/schedule/planner.h"
+#include "nemesis/schedule/faults.h"
 
 bool asked_is_ruled_out(const struct settings *settings, const struct fault *fault, struct error *why) {
   const struct cluster_settings *cluster = &settings->cluster;

@@ -5,7 +5,7 @@
 
 #include "harness/settings/mounts.h"
 #include "harness/settings/target.h"
-#include "nemesis/schedule/failover.h"
+#include "nemesis/schedule/schedule.h"
 #include "workloads/workloads.h"
 
 /* Default numbers of clients and client processes. SYSTEM_CLIENTS applies to systems that need one process

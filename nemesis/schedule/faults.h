@@ -80,6 +80,9 @@ struct fault_mix {
 };
 const struct fault_mix *fault_mixes(void); /* Returns all mixes; the last entry has a NULL name. */
 
+/* Returns the mix with that name, or NULL. */
+const struct fault_mix *mix_find(const char *name);
+
 /* Validates a fault list: comma-separated families, faults and mixes, or "all" or "none". With "swarm", the
  * seed picks a subset. "all" omits faults that only some clusters support (see `named_only` in struct fault).
  * "WORD@ROLE" restricts those faults to one role; the role is not checked here. Returns ERR_BAD_INPUT with

@@ -136,7 +136,9 @@ bool overtime_continue(struct overtime *overtime, struct schedule *schedule, int
                       overtime->duration_max_ns, now_ns);
     overtime->current->tries++;
   }
-  if (awaited)
+  if (awaited && awaited->tries == 0)
+    snprintf(reason, size, "the first %s has not ended yet", awaited->word);
+  else if (awaited)
     snprintf(reason, size, "no %s has taken effect yet", awaited->word);
   return awaited != NULL;
 }

@@ -85,9 +85,6 @@ bool planner_substitute(struct planner *planner, struct nemesis_plan *plan);
 
 /* ---- Mixes, swarms, paces ---- */
 
-/* Returns the mix with that name, or NULL. */
-const struct fault_mix *mix_find(const char *name);
-
 /* The mean interval between faults and their mean duration; 0 selects the default. */
 struct tempo {
   int64_t interval_ns, duration_ns;

@@ -296,11 +296,12 @@ class ActionTest(unittest.TestCase):
             description.write("faults partition,pause\n")
         job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS})
         self.assert_result(job, 2, "vacuous")
-        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --allow fault:partition"})
+        allowed = DEFAULT_FAULTS + " --allow fault:partition"
+        job = self.use({"system": "./toy", "seeds": "1", "arguments": allowed})
         self.assert_result(job, 0, "valid")
         self.assertRegex(job.log, "\n::warning title=Assay::No partition fault could be injected: .*namespaces")
         self.assertIn("## Assay: valid\n\n> [!WARNING]\n> No partition fault", job.summary)
-        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --provider host --allow fault:partition"})
+        job = self.use({"system": "./toy", "seeds": "1", "arguments": allowed + " --provider host"})
         self.assert_result(job, 0, "valid")
         self.assertNotIn("could be injected", job.log + job.summary)
 

@@ -8,7 +8,7 @@
 #include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/requested.h"
 #include "harness/settings/asked.h"
-#include "nemesis/schedule/planner.h"
+#include "nemesis/schedule/faults.h"
 
 static bool is_waived(const struct settings *settings, const struct pool_fault *entry) {
   return asked_is_waived(settings, entry->fault->description.family) ||

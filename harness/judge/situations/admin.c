@@ -125,11 +125,12 @@ void count_rejoins(struct census *census) {
       bytes_append_format(&names, "%sn%d", names.size > 0 ? ", " : "", (int)node);
   }
   if (row.minimum > 0)
-    census_add(census, row,
-               "%s may be outside the cluster: after the faults, %s; `questions digest` would decide that",
-               names.data ? (const char *)names.data : "",
-               is_refuted ? "it served nothing, and got far less from the other nodes than before"
-                          : "it neither served nor led");
+    census_add(
+        census, row,
+        "%s may be outside the cluster: after the faults, %s; read its log, raise --live-within if it is only slow, or pass --allow rejoin",
+        names.data ? (const char *)names.data : "",
+        is_refuted ? "it served nothing, and got far less from the other nodes than before"
+                   : "it neither served nor led");
   bytes_free(&names);
 }
 

@@ -28,6 +28,15 @@ static void add_named_fault(struct census *census, const char *name, bool is_ask
              requested_skip_reason(timeline, name));
 }
 
+static bool needs_more_nodes(const char *name, size_t nodes) {
+  const struct fault *faults[FAULTS_MAX];
+  size_t count = 0;
+  bool needs = catalogue_select(name, faults, &count, NULL) == 0 && count > 0;
+  for (size_t i = 0; i < count && needs; i++)
+    needs = faults[i]->nodes_min > nodes;
+  return needs;
+}
+
 static void count_named_fault(void *context, const char *name) {
   struct census *census = context;
   add_named_fault(census, name, false);
@@ -42,6 +51,13 @@ static void count_named_fault(void *context, const char *name) {
 
 static bool is_idle_entry(const struct timeline_fault *fault) {
   return fault->idle && fault->schedule_entry != 0 && !fault->optional;
+}
+
+/* A single node has no partition to miss. */
+static void count_selected_fault(void *context, const char *name) {
+  const struct census *census = context;
+  if (!needs_more_nodes(name, (size_t)census->settings->cluster.nodes))
+    count_named_fault(context, name);
 }
 
 void count_faults(struct census *census) {
@@ -68,7 +84,7 @@ void count_faults(struct census *census) {
   for (size_t i = 0; i < timeline->fault_count; i++)
     if (is_idle_entry(&timeline->faults[i]))
       add_named_fault(census, timeline->faults[i].name, true);
-  requested_visit(settings, count_named_fault, census);
+  requested_visit(settings, count_selected_fault, census);
   for (size_t i = 0; i < timeline->fault_count; i++)
     if (timeline->faults[i].skipped && timeline->faults[i].work_began_ns != 0)
       count_named_fault(census, timeline->faults[i].name);

@@ -15,12 +15,13 @@ static bool has_restart_after(const struct timeline *timeline, int64_t time_ns) 
 bool judge_cold_locks(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct timeline *timeline = evidence->timeline;
   const json_t *lock, *gone = NULL;
-  bool has_decided = false;
+  bool has_decided = false, has_survived = false;
   size_t i;
   json_array_foreach(timeline->cold_locks, i, lock) {
     if (!has_restart_after(timeline, document_integer(lock, "acquired_ns", INT64_MAX)))
       continue;
     has_decided |= !document_is(lock, "state", "untried");
+    has_survived |= document_is(lock, "state", "held");
     if (document_is(lock, "state", "gone"))
       gone = lock;
   }
@@ -30,9 +31,13 @@ bool judge_cold_locks(const struct run_evidence *evidence, struct judgement *jud
             judgement, "unchecked locks",
             "The lock %s was free after a restart of nodes, although the client that held it still ran.",
             shown(document_string(gone, "key", "?"))),
-        "Either the system forgot it, or its session or lease ended; the client must then exit.");
+        "The system has forgotten the lock, unless that ends with a session or a lease; its client must then exit.");
   else if (timeline->cold_locks && !has_decided && has_restart_after(timeline, 0))
     add_caveat(judgement, "unchecked locks",
                "No lock was both acquired before a restart of nodes and tried after it.");
+  else if (has_decided && !has_survived)
+    add_caveat(
+        judgement, "lapsed locks",
+        "No lock outlived a restart of nodes, which is allowed because the clients that held them exited.");
   return false;
 }

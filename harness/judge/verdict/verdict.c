@@ -76,15 +76,16 @@ static void add_isolated_writes(const struct run_evidence *evidence, struct judg
   if (!writes || system->traits.can_share_journal)
     return;
   if (writes->awaited_ns > 0) {
-    add_caveat(judgement, "isolated writes",
-               "A node acknowledged writes while it was cut off, and no other took over in %s.",
-               duration_text(writes->awaited_ns, time));
+    entry_say(add_caveat(judgement, "isolated writes",
+                         "A node acknowledged writes while it was cut off, and no other took over in %s.",
+                         duration_text(writes->awaited_ns, time)),
+              "If none ever does, `allow isolated-writes` in the description saves that wait.");
   } else if (writes->count > 0) {
     struct entry *entry =
         add_caveat(judgement, "isolated writes",
                    "A leader (n%d) acknowledged %s while it was cut off from all other nodes.",
                    (int)writes->node, quantity_of(writes->count, "write").text);
-    if (writes->unopposed > 0)
+    if (writes->unopposed > 0 && !strict_allows(&evidence->settings->strict, "isolated-writes"))
       entry_say(entry, "A failover may lose such writes, but the settings ended the partition first.");
   }
 }

@@ -8,6 +8,10 @@
 /* A shorter count of the traffic may hold nothing but a node's attempt to connect. */
 #define TRAFFIC_WINDOW_NS NS_PER_S
 
+/* A follower is in no hurry: MariaDB's tries its primary once a minute. It gets this multiple of
+ * --live-within. */
+#define REJOIN_FACTOR 3
+
 static void announce(struct runner *runner, const char *reason) {
   if (strcmp(runner->overtime.reason, reason) == 0)
     return;
@@ -90,7 +94,9 @@ void runner_count_traffic(struct runner *runner) {
 bool runner_awaits_followers(struct runner *runner) {
   const int node = first_awaited(runner);
   char reason[sizeof runner->overtime.reason];
-  if (node < 0 || strict_allows(&runner->plan->settings->strict, "rejoin"))
+  const struct settings *settings = runner->plan->settings;
+  const int64_t deadline_ns = runner->recover_by_ns + (REJOIN_FACTOR - 1) * settings->live_within_ns;
+  if (node < 0 || time_monotonic_ns() >= deadline_ns || strict_allows(&settings->strict, "rejoin"))
     return false;
   snprintf(reason, sizeof reason, "%s has not shown yet that it is back in the cluster",
            name_of(runner, (size_t)node));

@@ -512,7 +512,7 @@ static void end_final_load(struct runner *runner) {
   const bool functions_work = functions == SERVICE_WORKS || (functions == SERVICE_DOUBTFUL && !has_time);
   const bool is_live =
       recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner) && functions_work;
-  if (has_time && (!is_live || runner_awaits_followers(runner))) {
+  if (is_live ? runner_awaits_followers(runner) : has_time) {
     set_deadline(runner, TICK_MS * NS_PER_MS);
   } else if (is_live) {
     runner_note_followers(runner);

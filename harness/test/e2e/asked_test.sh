@@ -15,8 +15,9 @@ brief=(--fault-interval 200ms --fault-duration 200ms)
 
 # ---- Each name takes effect, however short the time ----
 describe 'nodes 1'
-expect 0 'going on: no (kill|pause) has taken effect yet' run --fault-interval 10s --fault-duration 200ms
+expect 0 'going on: .*(kill|pause)' run --fault-interval 10s --fault-duration 200ms
 holds '.overtime_ms > 0 and ([.faults[] | select(.installed > 0).family] | unique) == ["kill", "pause"]'
+holds 'all(.situations[]; .name != "fault:partition")'
 
 # The nodes never talk, so no packet meets a partition.
 describe 'nodes 2' 'faults partition'
