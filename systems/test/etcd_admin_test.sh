@@ -16,7 +16,9 @@ valid --nemesis action --time 15s --require fault:action-compact,fault:action-de
 [ "$(logged 'finished scheduled compaction' cat)" -gt 0 ] || fail "etcd logged no compaction"
 [ "$(logged 'finished defragmenting' cat)" -gt 0 ] || fail "etcd logged no defragmentation"
 
-valid --nemesis membership-remove-one,membership-remove-primary,membership-replace,membership-wipe,kill --time 60s --require fault:membership
+# A removed member panics if a request races with its removal: https://github.com/etcd-io/etcd/issues/21966.
+valid --nemesis membership-remove-one,membership-remove-primary,membership-replace,membership-wipe,kill --time 60s \
+  --require fault:membership --allow panic
 changes=$(field "$result" 'situations[] | select(.name == "fault:membership").count')
 [ "$(logged 'removed member [0-9a-f]+|removed-remote-peer-id":"[0-9a-f]+' sort -u)" -ge "$changes" ] ||
   fail "etcd logged fewer than $changes removals"

@@ -294,7 +294,7 @@ class ActionTest(unittest.TestCase):
         self.copy_toy("values = {}")
         with open(self.workspace / "toy/system", "a") as description:
             description.write("faults partition,pause\n")
-        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS})
+        job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --nodes 2"})
         self.assert_result(job, 2, "vacuous")
         allowed = DEFAULT_FAULTS + " --allow fault:partition"
         job = self.use({"system": "./toy", "seeds": "1", "arguments": allowed})

@@ -28,12 +28,12 @@ static void add_named_fault(struct census *census, const char *name, bool is_ask
              requested_skip_reason(timeline, name));
 }
 
-static bool needs_more_nodes(const char *name, size_t nodes) {
+static bool needs_several_nodes(const char *name) {
   const struct fault *faults[FAULTS_MAX];
   size_t count = 0;
   bool needs = catalogue_select(name, faults, &count, NULL) == 0 && count > 0;
   for (size_t i = 0; i < count && needs; i++)
-    needs = faults[i]->nodes_min > nodes;
+    needs = faults[i]->nodes_min > 1;
   return needs;
 }
 
@@ -56,7 +56,7 @@ static bool is_idle_entry(const struct timeline_fault *fault) {
 /* A single node has no partition to miss. */
 static void count_selected_fault(void *context, const char *name) {
   const struct census *census = context;
-  if (!needs_more_nodes(name, (size_t)census->settings->cluster.nodes))
+  if (census->evidence->timeline->node_count != 1 || !needs_several_nodes(name))
     count_named_fault(context, name);
 }
 

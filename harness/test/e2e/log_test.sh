@@ -34,7 +34,7 @@ BUG=repeat expect 1 '^WRONG .*poll' "$assay" system try ./log --nodes 1
 BUG=no-offset expect 3 'must return its offset' run log
 
 expect 0 'runs will not use it' "$assay" system try ./list-append
-expect 0 'txn:mixed is unsupported' run list-append
+expect 0 'txn:mixed is unsupported' run list-append --verbose
 BUG=cold expect 1 '^Lost data' run list-append
 expect_nothing_left "after the runs"
 finish

@@ -163,12 +163,14 @@ class Workloads(Fixture):
         self.expect(0, *TWICE, *SHORT, "--workload=unlocked-append")
 
     def test_a_mount_is_tested_for_what_it_supports(self):
-        output, results = self.search(0, DEFECT="object-store")
+        self.assertIn("use --leave-out replace", self.expect(2, *TWICE, *SHORT, DEFECT="object-store"))
+        output, results = self.search(0, "--allow=no-replace,no-locks", DEFECT="object-store")
         self.assertEqual(results, dict.fromkeys(["fcntl locks", "flock locks", "appends"], "unsupported"))
         self.assertRegex(output, r"Not fully tested: names \(without replace.* rename.* overwrites \(without fcntl")
         self.assertIn("lock is unsupported", self.expect(2, *TWICE, "--workload=lock", DEFECT="object-store"))
         self.assertIn("Not exercised: acquire:flock",
-                      self.expect(0, *TWICE, *SHORT, "--workload=lock", "--consistency=stale:1ms", DEFECT="no-flock"))
+                      self.expect(0, *TWICE, *SHORT, "--workload=lock", "--consistency=stale:1ms", "--verbose",
+                                  DEFECT="no-flock"))
 
     def test_a_call_that_works_at_only_one_mount_does_not_pass(self):
         output = self.expect(2, *TWICE, *SHORT, "--time=3s", "--workload=lock", DEFECT="no-flock-n2")
