@@ -295,7 +295,7 @@ class ActionTest(unittest.TestCase):
         with open(self.workspace / "toy/system", "a") as description:
             description.write("faults partition,pause\n")
         job = self.use({"system": "./toy", "seeds": "1", "arguments": DEFAULT_FAULTS + " --nodes 2"})
-        self.assert_result(job, 2, "vacuous")
+        self.assert_result(job, 2, "inconclusive")
         allowed = DEFAULT_FAULTS + " --allow fault:partition"
         job = self.use({"system": "./toy", "seeds": "1", "arguments": allowed})
         self.assert_result(job, 0, "valid")

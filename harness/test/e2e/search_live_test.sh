@@ -9,7 +9,8 @@ echo 'variables BUG SYNC' >>db/system
 search=("$assay" run --system ./db --for 8m --seeds 1..5 --time 4s --final 0s --rate 500)
 
 expect 0 '' "${search[@]}"
-search+=(--nemesis kill-all,pause-one,stop-one,disk-power-loss-all --seeds 1..4) # A slow disk delays only syncs.
+# A slow disk delays only syncs.
+search+=(--nemesis 'kill-all,pause-one,stop-one,disk-power-loss-all' --seeds 1..4)
 SYNC=none expect 1 '' "${search[@]}"
 eval "$(jq -r '.findings[].mark' store/search-db.json)"
 SYNC=none expect 0 '' "${search[@]}"
