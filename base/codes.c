@@ -66,6 +66,7 @@ const struct warning_kind warning_kinds[] = {
     {"silent-nodes", LINE_NOTE},
     {"tolerated-crash", LINE_NOTE},
     {"unseen-sync", LINE_NOTE},
+    {"unsupported-call", LINE_NOTE},
 
     /* Mounts */
     {"corrupt-reads", LINE_VIOLATION},

@@ -52,14 +52,14 @@ harness_sources(judge bounds.c class.c errors.c evidence.c recurrence.c statisti
 harness_sources(judge/features features.c mounts.c violations.c)
 harness_sources(judge/places coverage.c suspects.c)
 harness_sources(judge/situations admin.c faults.c load.c recorded.c rows.c situations.c traffic.c)
-harness_sources(judge/verdict client_exits.c crashes.c credentials.c effects.c files.c findings.c history.c images.c judgement.c
+harness_sources(judge/verdict client_exits.c disk_limits.c crashes.c credentials.c effects.c files.c findings.c history.c images.c judgement.c
   locks.c members.c mounts.c reader.c remarks.c requested.c result.c strength.c verdict.c)
 harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)
 harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
 harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)
 harness_sources(report/serve catalogue.c download.c http_library.c layout.c lines_page.c list_page.c masked.c other_pages.c
   progress.c query.c rows.c run_page.c serve.c site.c)
-harness_sources(cluster owner.c stacks.c state.c version.c)
+harness_sources(cluster disk_watch.c owner.c stacks.c state.c version.c)
 harness_sources(cluster/described claims.c digests.c supervisor.c transfer.c)
 harness_sources(cluster/image enter.c root.c user.c)
 harness_sources(cluster/nemesis agent.c availability.c by_hand.c control.c nemesis.c survey.c)

@@ -13,9 +13,10 @@ add_library(assay-nemesis STATIC
   link/link.c link/network.c link/interfaces.c link/shaper.c link/departures.c link/pcap.c link/tap.c link/switch_loop.c
   link/tap_switch.c link/netem.c
   disk/disk.c disk/fuse_helper.c disk/daemon.c disk/mount.c disk/requests.c disk/switch.c disk/calls.c disk/loss.c disk/file.c disk/sectors.c disk/names.c
-  disk/inodes.c disk/local_requests.c disk/device.c disk/rot.c disk/counters.c disk/ranges.c disk/reservations.c
+  disk/inodes/table.c disk/inodes/links.c disk/inodes/descriptors.c disk/tree_errors.c
+  disk/local_requests.c disk/device.c disk/rot.c disk/counters.c disk/ranges.c disk/reservations.c
   disk/contents.c disk/descriptor.c disk/file_undo.c disk/page_cache.c
-  disk/sync/sync_all.c disk/sync/sync_filter.c disk/sync/sync_listener.c
+  disk/sync/sync_all.c disk/sync/sync_filter.c disk/sync/sync_listener.c disk/sync/write_back.c
   share/share.c share/daemon.c share/requests.c share/listings.c
   clock/clock.c clock/host_clock.c clock/program.c clock/tracing.c)
 target_link_libraries(assay-nemesis PUBLIC assay-systems assay-faults assay-histories assay-base PkgConfig::libuv
@@ -99,6 +100,9 @@ add_subdirectory(test/table)
 add_library(disk-test STATIC disk/test/disk_fixture.c disk/test/disk_oracle.c)
 target_link_libraries(disk-test PUBLIC nemesis-test)
 assay_test(nemesis-disk disk/test/disk_test.c LINK disk-test)
+assay_test(nemesis-disk-append disk/test/disk_append_test.c LINK disk-test)
+assay_test(nemesis-disk-limits disk/test/disk_limits_test.c LINK disk-test APART disk_large)
+assay_suite_test(nemesis-disk-large nemesis-disk-limits disk_large)
 assay_test(nemesis-disk-calls disk/test/disk_calls_test.c LINK disk-test)
 assay_test(nemesis-disk-durability disk/test/disk_durability_test.c LINK disk-test)
 assay_test(nemesis-disk-metadata disk/test/disk_metadata_test.c LINK disk-test)

@@ -283,6 +283,13 @@ bool cluster_links_clear(struct cluster *cluster, struct error *error);
 
 /* Returns a warning if the nodes have simulated disks that cannot receive sync(2) and syncfs(2), or NULL. */
 const char *cluster_disk_warning(const struct cluster *cluster);
+/* Returns the name of a node's call that the file system under the simulated disks lacks, or NULL. */
+const char *cluster_lacking_disk_call(const struct cluster *cluster);
+/* Returns an error if a simulated disk or the shared store has failed, as for lack of space. No node can
+ * start after that. */
+int cluster_check_disks(struct cluster *cluster, struct error *error);
+/* Kills all nodes at once, including those that wait for a disk that has failed. */
+void cluster_kill_all(struct cluster *cluster);
 
 /* -- Agent (`assay agent`): runs on a node's host for a PROVIDER_SSH cluster ----------------------------- */
 

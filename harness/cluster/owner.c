@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "harness/cluster/described/supervisor.h"
+#include "harness/cluster/disk_watch.h"
 #include "harness/cluster/nemesis/availability.h"
 #include "harness/cluster/nemesis/control.h"
 #include "harness/cluster/node_operations.h"
@@ -26,6 +27,7 @@ struct owner {
   const struct node_operations *operations;
   void *nodes; /* the state of `operations` */
   struct nemesis *nemesis;
+  struct disk_watch *disk_watch;
   struct control *control; /* NULL if manual faults are not allowed */
   struct workers *workers; /* NULL if there are no workers */
   bool ready, settled, injecting, healing, healed, ending, stopped, failed, refused;
@@ -181,6 +183,7 @@ void owner_end(struct owner *owner) {
     else
       log_warn("%s", error.message);
   }
+  disk_watch_stop(owner->disk_watch);
   cluster_set_members_interface(owner->cluster, NULL);
   owner->operations->close(owner->nodes, on_nodes_closed, owner);
 }
@@ -372,6 +375,7 @@ int owner_start(uv_loop_t *loop, const struct owner_options *options, struct own
   if (status == 0)
     status = open_nodes(owner, error);
   if (status == 0) {
+    owner->disk_watch = disk_watch_start(loop, owner->cluster, emit, owner);
     emit_disk_warning(owner);
     emit_cluster(owner);
     *result = owner;

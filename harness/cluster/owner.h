@@ -7,6 +7,7 @@
  *
  *   {"event": "notice", "message"}              some requested faults are unavailable and are left out
  *   {"event": "notice", "message", "disk_warning"}   see cluster_disk_warning()
+ *   {"event": "notice", "message", "lacking_call"}   see cluster_lacking_disk_call()
  *   {"event": "refused", "link"}                a required fault is unavailable; no node was started
  *   {"event": "cluster", "provider", "link", "nodes": [{"node", "address", "pid"}]}    the nodes started
  *   {"event": "settled", "settled"}             whether all serving nodes respond and one is the primary
@@ -17,7 +18,7 @@
  *   {"event": "worker", "worker", "state": "died", "reason"}
  *   {"event": "healed", "ok", "message"}        result of owner_heal()
  *   {"event": "replicas", "comparable", "equal", "nodes"}     result of owner_compare()
- *   {"event": "error", "message"}               the harness has failed
+ *   {"event": "error", "message", "out_of_space"}    the harness has failed
  *   {"event": "ended"}                          everything has stopped
  *
  * Without the trait `reports_status`, "role" has no "term" but may have "groups" (claims.h), and the

@@ -73,6 +73,8 @@ struct provider_functions {
   int (*rot_disk)(struct cluster *cluster, size_t node, const struct disk_rot *rot, struct error *error);
   int (*restore_disk)(struct cluster *cluster, size_t node, struct error *error);
   const char *(*disk_warning)(const struct cluster *cluster);
+  const char *(*lacking_disk_call)(const struct cluster *cluster);
+  int (*check_disks)(struct cluster *cluster, struct error *error);
   int (*count_disk)(struct cluster *cluster, size_t node, struct disk_counters *counters,
                     struct error *error);
 

@@ -6,6 +6,7 @@
 #include "nemesis/cluster/tree.h"
 #include "nemesis/cluster/worker.h"
 #include "nemesis/places/places.h"
+#include "nemesis/share/share.h"
 
 /* Timing of a power loss. Syncs block for FADES_NS before the kill, so that the node can send responses that
  * do not wait for the disk. They stay blocked for KILLED_WITHIN_NS after it, so that SIGKILL reaches all of
@@ -15,6 +16,15 @@
 
 const char *cluster_disk_warning(const struct cluster *cluster) {
   return cluster->functions->disk_warning ? cluster->functions->disk_warning(cluster) : NULL;
+}
+
+const char *cluster_lacking_disk_call(const struct cluster *cluster) {
+  return cluster->functions->lacking_disk_call ? cluster->functions->lacking_disk_call(cluster) : NULL;
+}
+
+int cluster_check_disks(struct cluster *cluster, struct error *error) {
+  const int status = cluster->functions->check_disks ? cluster->functions->check_disks(cluster, error) : 0;
+  return status == 0 && cluster->store ? share_check(cluster->store, error) : status;
 }
 
 int cluster_set_disk(struct cluster *cluster, size_t index, const struct disk_fault *fault,
@@ -39,6 +49,14 @@ static void deliver_kill(struct cluster *cluster, const bool *nodes) {
     if (nodes[i] && cluster->nodes[i].pid >= 0 && cluster->nodes[i].process.reach == REACH_NAMESPACE)
       tree_signal(cluster->nodes[i].process.pidfd, SIGKILL);
   nanosleep(&(struct timespec){.tv_nsec = KILLED_WITHIN_NS}, NULL);
+}
+
+void cluster_kill_all(struct cluster *cluster) {
+  bool living[CLUSTER_NODES_MAX] = {false};
+  for (size_t i = 0; i < cluster->size; i++)
+    living[i] = cluster->nodes[i].pid >= 0;
+  deliver_kill(cluster, living);
+  cluster_kill_many(cluster, living, NULL);
 }
 
 /* Simulates the moments before a power loss. First, all syncs block, so any write that a node acknowledges in

@@ -24,9 +24,8 @@ const char *disk_call_name(enum disk_call call) {
   return names[call];
 }
 
-void calls_init(struct disk_calls *calls, const struct disk_inode *root) {
+void calls_init(struct disk_calls *calls) {
   pthread_mutex_init(&calls->mutex, NULL);
-  descriptor_path(root->fd, calls->root);
 }
 
 void calls_set(struct disk_calls *calls, const struct disk_fault *fault) {
@@ -47,10 +46,10 @@ void calls_copy(struct disk_calls *calls, struct disk_places *places) {
 
 /* -- Call sites ------------------------------------------------------------------------------------------ */
 
-static bool place_of(const struct disk_calls *calls, enum disk_call call, const struct disk_inode *inode,
+static bool place_of(struct volume_mount *mount, enum disk_call call, const struct disk_inode *inode,
                      const char *name, struct disk_place *place) {
   char buffer[PATH_MAX];
-  const char *path = inode_path_below(inode, calls->root, buffer);
+  const char *path = inode_path(&mount->volume->inodes, inode, buffer);
   *place = (struct disk_place){.call = call};
   if (!path)
     return false;
@@ -160,7 +159,7 @@ static int hold_if_due(struct volume_mount *mount, const struct disk_place *plac
 int calls_record(struct volume_mount *mount, enum disk_call call, struct disk_inode *inode,
                  const char *name) {
   struct disk_place place;
-  if (!place_of(&mount->calls, call, inode, name, &place))
+  if (!place_of(mount, call, inode, name, &place))
     return 0;
   const int64_t size = call == CALL_REMOVE ? size_of_entry(mount, inode, name) : 0;
   return fail_if_selected(mount, &place) ?: hold_if_due(mount, &place, "", inode, size);
@@ -169,8 +168,8 @@ int calls_record(struct volume_mount *mount, enum disk_call call, struct disk_in
 int calls_record_rename(struct volume_mount *mount, const struct disk_inode *from, const char *from_name,
                         struct disk_inode *to, const char *to_name) {
   struct disk_place source, place;
-  if (!place_of(&mount->calls, CALL_RENAME, from, from_name, &source) ||
-      !place_of(&mount->calls, CALL_RENAME, to, to_name, &place))
+  if (!place_of(mount, CALL_RENAME, from, from_name, &source) ||
+      !place_of(mount, CALL_RENAME, to, to_name, &place))
     return 0;
   return fail_if_selected(mount, &place)
              ?: hold_if_due(mount, &place, source.files, to, size_of_entry(mount, from, from_name));
@@ -178,5 +177,5 @@ int calls_record_rename(struct volume_mount *mount, const struct disk_inode *fro
 
 int calls_record_writeback(struct volume_mount *mount, const struct disk_inode *inode) {
   struct disk_place place;
-  return place_of(&mount->calls, CALL_WRITE, inode, NULL, &place) ? fail_if_selected(mount, &place) : 0;
+  return place_of(mount, CALL_WRITE, inode, NULL, &place) ? fail_if_selected(mount, &place) : 0;
 }

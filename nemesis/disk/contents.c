@@ -13,14 +13,14 @@ void contents_read(fuse_req_t request, fuse_ino_t number, size_t size, off_t off
                    struct fuse_file_info *info) {
   /* A page fault has the flags of the mapped descriptor, but no lock owner. */
   const bool is_direct = (info->flags & O_DIRECT) != 0 && info->lock_owner != 0;
+  const int refused = switch_read(mount_of(request));
+  if (refused != 0) {
+    fuse_reply_err(request, refused);
+    return;
+  }
+  struct volume_file *file = &inode_of(request, number)->file;
   char *buffer = xmalloc(size);
-  ssize_t got = -switch_read(mount_of(request));
-  if (got == 0)
-    got = file_read_uncached(&inode_of(request, number)->file, buffer, size, (uint64_t)offset, is_direct);
-  if (got < 0)
-    fuse_reply_err(request, (int)-got);
-  else
-    fuse_reply_buf(request, buffer, (size_t)got);
+  fuse_reply_buf(request, buffer, file_read_uncached(file, buffer, size, (uint64_t)offset, is_direct));
   free(buffer);
 }
 
@@ -55,7 +55,6 @@ static void fail_writeback(const struct sync_call *call, int number) {
 /* Syncs the data, subject to the faults that are set. Returns 0 or an errno. */
 static int sync_data(const struct sync_call *call) {
   struct volume_file *file = &call->inode->file;
-  uint64_t synced = 0;
   int number = switch_sync(call->mount, call->inode);
   if (number != 0 && switch_is_off(call->mount)) {
     /* The writeback is in flight, so the power loss decides which sectors arrive. */
@@ -63,8 +62,7 @@ static int sync_data(const struct sync_call *call) {
     return number;
   }
   if (number == 0)
-    number = -file_sync(file, call->scope.range, &synced);
-  call->mount->tally.bytes_synced += synced;
+    call->mount->tally.bytes_synced += file_sync(file, call->scope.range);
   if (!call->descriptor)
     return number; /* A shared store loses nothing. */
   if (number != 0)
@@ -115,19 +113,27 @@ static int sync_write(const struct sync_call *call, pid_t thread, bool is_direct
   return make_durable(call);
 }
 
+static enum write_origin origin_of(const struct volume_mount *mount, const struct fuse_file_info *info) {
+  if (info->writepage)
+    return WRITE_FROM_MAPPING;
+  return mount->is_shared || (info->flags & O_DIRECT) != 0 ? WRITE_DIRECT : WRITE_BUFFERED;
+}
+
 void contents_write(fuse_req_t request, fuse_ino_t number, const char *data, size_t size, off_t offset,
                     struct fuse_file_info *info) {
   struct sync_call call = sync_call_of(request, number, info);
   struct volume_file *file = &call.inode->file;
-  const bool is_direct = (info->flags & O_DIRECT) != 0;
-  ssize_t written = -switch_write(call.mount, call.inode, (uint64_t)offset, size, info->writepage);
+  const enum write_origin origin = origin_of(call.mount, info);
+  size_t accepted = size;
+  ssize_t written = -switch_write(call.mount, call.inode, (uint64_t)offset, &accepted, origin);
   if (written == 0)
-    written = file_write(file, data, size, (uint64_t)offset, !is_direct && !info->writepage);
+    written = file_write(file, data, accepted, (uint64_t)offset, origin == WRITE_BUFFERED);
+  const size_t done = written < 0 ? 0 : (size_t)written;
+  if (done < size && origin == WRITE_BUFFERED)
+    page_cache_drop_refused(call.mount, number, offset + (off_t)done, size - done);
   if (written < 0) {
-    if (info->writepage)
+    if (origin == WRITE_FROM_MAPPING)
       file->may_skip_syncs = true;
-    else if (!is_direct && !call.mount->is_shared)
-      page_cache_drop_refused(call.mount, number, offset, size);
     fuse_reply_err(request, (int)-written);
     return;
   }
@@ -135,8 +141,8 @@ void contents_write(fuse_req_t request, fuse_ino_t number, const char *data, siz
   call.scope.range = (struct byte_range){(uint64_t)offset, (uint64_t)(offset + written)};
   call.data_only = (info->flags & O_SYNC) != O_SYNC;
   int refused = 0;
-  if ((info->flags & O_DSYNC) != 0 && !info->writepage)
-    refused = sync_write(&call, fuse_req_ctx(request)->pid, is_direct);
+  if ((info->flags & O_DSYNC) != 0 && origin != WRITE_FROM_MAPPING)
+    refused = sync_write(&call, fuse_req_ctx(request)->pid, origin == WRITE_DIRECT);
   if (refused != 0)
     fuse_reply_err(request, refused);
   else

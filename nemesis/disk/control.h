@@ -22,6 +22,7 @@ struct disk_question {
   /* For COMMAND_LOSE. The process exits after responding to COMMAND_LOSE or to COMMAND_SETTLE, which makes
    * everything durable. */
   struct disk_loss loss;
+  int64_t age_ns; /* For COMMAND_WRITE_BACK. */
 };
 
 struct disk_answer {
@@ -37,6 +38,15 @@ __attribute__((noreturn)) void daemon_run(int control, const char *data, const c
 
 /* An ioctl on the mount that calls volume_sync_all() and returns its result. */
 #define DISK_SYNC_ALL _IO(0xA5, 0x59)
+
+/* A part of the list of files that are open for reading and writing, and so may have dirty mapped pages. */
+struct mappable_files {
+  uint64_t last_number; /* The inode number after which the next part begins. 0 requests the first part. */
+  size_t size;          /* Number of bytes in `paths`. 0 means that the list has ended. */
+  char paths[3 * PATH_MAX]; /* Paths relative to the mount, each with a terminating zero. */
+};
+/* An ioctl on the mount that replaces its argument with the next part. */
+#define DISK_LIST_MAPPABLE _IOWR(0xA5, 0x5A, struct mappable_files)
 
 /* The main function of the process that serves sync(2) and syncfs(2) for the disk mounted on `data`. Sends a
  * struct fuse_helper_answer when it is ready, and then accepts filters (sync_filter.h) from `control`. */

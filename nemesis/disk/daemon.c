@@ -18,38 +18,30 @@ struct daemon {
 
 /* -- Handling commands ----------------------------------------------------------------------------------- */
 
-static void add_dirty(void *context, struct disk_inode *inode) {
-  if (!inode->directory)
-    *(uint64_t *)context += file_dirty_bytes(&inode->file);
-}
-
 static void count(struct daemon *daemon, struct disk_counters *counters) {
   volume_mount_count(&daemon->mount, counters);
   counters->bytes_lost = daemon->volume.bytes_lost;
   counters->names_lost = daemon->volume.names_lost;
   counters->writes_torn = daemon->volume.writes_torn;
   counters->syncs_torn = daemon->volume.syncs_torn;
-  inodes_visit(&daemon->volume.inodes, add_dirty, &counters->bytes_dirty);
+  struct inode_list files = inodes_select(&daemon->volume.inodes, file_may_be_dirty);
+  for (size_t i = 0; i < files.count; i++)
+    counters->bytes_dirty += file_dirty_bytes(&files.items[i]->file);
+  inodes_release(&daemon->volume.inodes, &files);
 }
 
-static void append_file_id(void *context, struct disk_inode *inode) {
-  const fuse_ino_t id = (fuse_ino_t)(uintptr_t)inode;
-  if (!inode->directory)
-    bytes_append(context, &id, sizeof id);
+static bool is_any(const struct volume_file *) {
+  return true;
 }
 
 /* An invalidation waits, uninterruptibly, until all reads of the file are answered. The table must not be
  * locked meanwhile, because the threads that would answer may all be waiting for it. The kernel ignores the
- * id of a file that it has forgotten since. */
+ * id of a file that it has forgotten. */
 static void drop_pages(struct daemon *daemon) {
-  struct bytes ids = {0};
-  inodes_visit(&daemon->volume.inodes, append_file_id, &ids);
-  for (size_t at = 0; at < ids.size; at += sizeof(fuse_ino_t)) {
-    fuse_ino_t id;
-    memcpy(&id, ids.data + at, sizeof id);
-    fuse_lowlevel_notify_inval_inode(daemon->mount.session, id, 0, 0);
-  }
-  bytes_free(&ids);
+  struct inode_list files = inodes_select(&daemon->volume.inodes, is_any);
+  for (size_t i = 0; i < files.count; i++)
+    fuse_lowlevel_notify_inval_inode(daemon->mount.session, (fuse_ino_t)(uintptr_t)files.items[i], 0, 0);
+  inodes_release(&daemon->volume.inodes, &files);
 }
 
 static bool is_final(enum disk_command command) {
@@ -74,7 +66,7 @@ static struct disk_answer answer_to(struct daemon *daemon, const struct disk_que
     names_commit(&volume->names);
     break;
   case COMMAND_WRITE_BACK:
-    volume_sync_all(&daemon->mount);
+    volume_write_back(volume, question->age_ns);
     break;
   case COMMAND_COUNT:
   case COMMAND_NONE:
@@ -102,7 +94,7 @@ void daemon_run(int control, const char *data, const char *hidden, enum disk_nam
       volume_mount_open(&daemon->mount, &daemon->volume, data, false, &requests, DISK_THREADS, &answer.done);
   ssize_t sent = send(control, &answer, sizeof answer, MSG_NOSIGNAL);
   while (!lacking && sent == sizeof answer &&
-         recv(control, &question, sizeof question, 0) == sizeof question) {
+         volume_await_command(&daemon->mount, control, &question, sizeof question) == sizeof question) {
     answer = answer_to(daemon, &question);
     const bool is_last = is_final(question.command);
     if (is_last)

@@ -21,7 +21,7 @@ struct sync_scope {
 
 struct disk_descriptor;
 
-/* `file` must outlive the descriptor, except for descriptor_close(). */
+/* `file` must outlive the descriptor. */
 struct disk_descriptor *descriptor_open(struct volume_file *file);
 void descriptor_close(struct disk_descriptor *descriptor);
 

@@ -126,6 +126,8 @@ void disk_close(struct disk *disk) {
   if (!disk)
     return;
   stop_process(disk);
+  fuse_helper_close(&disk->helper);
+  fuse_helper_close(&disk->listener);
   directory_remove(disk->hidden, NULL);
   free(disk->data);
   free(disk->hidden);
@@ -151,9 +153,18 @@ int disk_set(struct disk *disk, const struct disk_fault *fault, struct error *er
   return send_command(disk, &question, &answer, error);
 }
 
-int disk_write_back(struct disk *disk, struct error *error) {
+int disk_write_back(struct disk *disk, int64_t age_ns, struct error *error) {
+  const struct disk_question question = {.command = COMMAND_WRITE_BACK, .age_ns = age_ns};
   struct disk_answer answer;
-  return send_command(disk, &(struct disk_question){.command = COMMAND_WRITE_BACK}, &answer, error);
+  return send_command(disk, &question, &answer, error);
+}
+
+int disk_check(struct disk *disk, struct error *error) {
+  return fuse_helper_check(&disk->helper, error) ?: fuse_helper_check(&disk->listener, error);
+}
+
+const char *disk_lacking_call(const struct disk *disk) {
+  return fuse_helper_lack(&disk->helper);
 }
 
 int disk_read_counters(struct disk *disk, struct disk_counters *counters, struct error *error) {

@@ -15,10 +15,12 @@
  *     write to their page.
  *     close() and sync_file_range() make nothing durable. sync() and syncfs() need disk_sync_listener().
  *     Directory entries and extended attributes are durable as enum disk_names specifies.
- *   - A file is written back without a sync once it has more than 32 MiB of overwritten data or more than
- *     8192 unsynced extents. Beyond 4096 unsynced directory changes, the older half is written back.
+ *   - A file is written back without a sync 30 s after its oldest unsynced change, or once it has more than
+ *     32 MiB of overwritten data or more than 8192 unsynced extents. So is a directory change after 30 s, and
+ *     the older half of more than 4096.
  *   - At a power loss, the unsynced changes that survive are none, a prefix, or a random subset. Each
- *     512-byte sector survives independently, so a write can be torn inside a block. Changes to one
+ *     512-byte sector survives independently, so a write can be torn inside a block. With
+ *     KEEPS_GAPLESS_SUBSET, an append keeps only a prefix and then zeros (file.h). Changes to one
  *     directory survive only in order (names.h). A truncation may be lost too (file.h). A surviving sector
  *     has the data that was last written to it. Data is unsynced until its sync has returned.
  *   - After a failed fsync(), the data that it covered is lost unless it is written again. Only the page
@@ -26,9 +28,13 @@
  *     descriptor reports the failure once (descriptor.h). Directory changes are retried by the next fsync()
  *     of their directory.
  *   - A full disk rejects writes that need new space or, like a copy-on-write file system, all writes.
- *     A write into a range that fallocate() has reserved needs no new space.
+ *     A write into a range that fallocate() has reserved needs no new space. Of the first such write to each
+ *     file, the disk may accept a part.
  *
  * A power loss does not undo changes of modes, owners and times. Device files are rejected.
+ *
+ * A failure of the test machine, such as a lack of space or descriptors, never becomes an error of the node's
+ * call. The call waits instead, and disk_check() reports the failure.
  *
  * Only one process may use the disk at a time, so that the kernel's cache is never stale. The disk is
  * remounted after every power loss. */
@@ -121,10 +127,22 @@ struct disk_fault {
 /* Sets the disk's fault. NULL clears it, which also ends a delayed sync at once. */
 int disk_set(struct disk *disk, const struct disk_fault *fault, struct error *error);
 
-/* Makes all data and names durable. */
-int disk_write_back(struct disk *disk, struct error *error);
+/* Writes back the changes that are at least `age_ns` old, so 0 makes all data and names durable. */
+int disk_write_back(struct disk *disk, int64_t age_ns, struct error *error);
 
-enum disk_keeps { KEEPS_NOTHING, KEEPS_PREFIX, KEEPS_SUBSET };
+/* Returns an error if the disk has failed. Call it often, and then kill the node and close the disk: after a
+ * few seconds the node's calls start to fail. */
+int disk_check(struct disk *disk, struct error *error);
+/* Returns the name of a call of the node that the underlying file system did not support, or NULL. */
+const char *disk_lacking_call(const struct disk *disk);
+
+/* Schedules store these numbers. */
+enum disk_keeps {
+  KEEPS_NOTHING,
+  KEEPS_PREFIX,
+  KEEPS_SUBSET,
+  KEEPS_GAPLESS_SUBSET /* Like KEEPS_SUBSET, but with NAMES_OF_JOURNAL it leaves no gap in an append. */
+};
 
 struct disk_loss {
   enum disk_keeps keeps; /* Which unsynced changes survive. */

@@ -10,20 +10,12 @@
 
 #include "base/base.h"
 #include "nemesis/disk/file_internal.h"
+#include "nemesis/disk/fuse_helper.h"
+#include "nemesis/disk/tree_errors.h"
 
 /* Like the kernel, write a file back without a sync once its unsynced state exceeds these limits. */
 #define KEPT_LIMIT (32u << 20)
 #define EXTENTS_LIMIT 8192
-/* The unit of allocation in bytes, as on ext4. */
-#define ALLOCATION_SIZE 4096u
-
-static uint64_t sector_of(uint64_t offset) {
-  return offset / SECTOR_SIZE;
-}
-
-static uint64_t sectors_up_to(uint64_t offset) {
-  return (offset + SECTOR_SIZE - 1) / SECTOR_SIZE;
-}
 
 /* Extends a range to whole pages, which are the unit of writeback. */
 static struct byte_range pages_of(struct byte_range range) {
@@ -32,8 +24,9 @@ static struct byte_range pages_of(struct byte_range range) {
   return (struct byte_range){range.from & ~mask, (range.to + mask) & ~mask};
 }
 
-void file_init(struct volume_file *file, struct orders *orders, int fd, uint64_t size) {
-  *file = (struct volume_file){.orders = orders, .fd = fd, .size = size, .durable_size = size};
+void file_init(struct volume_file *file, struct orders *orders, uint64_t size) {
+  *file = (struct volume_file){.orders = orders, .fd = -1, .size = size, .durable_size = size};
+  file->data_end = file->durable_data_end = size;
   /* Like ext4, assume that the running transaction has changed an inode that was not in memory. */
   file->changed_in = file->layout_in = orders->transaction;
   pthread_mutex_init(&file->mutex, NULL);
@@ -51,6 +44,26 @@ void file_free(struct volume_file *file) {
 
 static bool is_zero(const unsigned char *bytes, size_t size) {
   return size == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
+}
+
+/* ---- The underlying file ---- */
+
+size_t file_read_tree(const struct volume_file *file, void *buffer, size_t size, uint64_t offset) {
+  const ssize_t got = pread(file->fd, buffer, size, (off_t)offset);
+  if (got < 0)
+    fuse_helper_give_up("read a file");
+  return (size_t)got;
+}
+
+/* A machine that runs out of space writes a part first, and reports the cause only to the next call. */
+int file_write_tree(const struct volume_file *file, const void *data, size_t size, uint64_t offset) {
+  for (size_t done = 0; done < size;) {
+    const ssize_t written = pwrite(file->fd, (const char *)data + done, size - done, (off_t)(offset + done));
+    if (written < 0)
+      return tree_error("write a file");
+    done += (size_t)written;
+  }
+  return 0;
 }
 
 /* ---- Preallocated space ---- */
@@ -124,8 +137,10 @@ static void set_size(struct volume_file *file, uint64_t size) {
 }
 
 static void make_size_durable(struct volume_file *file, uint64_t size) {
-  if (file->cut)
+  if (file->cut) {
     sectors_blank(&file->sectors, file->cut_to);
+    file->durable_data_end = least(file->durable_data_end, file->cut_to);
+  }
   sectors_clean(&file->sectors, SECTOR_CUT, 0, UINT64_MAX);
   file->durable_size = size;
   file->cut = file->resized = false;
@@ -141,6 +156,17 @@ static void lock(struct volume_file *file) {
     make_reserved_durable(file);
 }
 
+static void lock_for_change(struct volume_file *file) {
+  lock(file);
+  if (file->dirtied_ns == 0)
+    file->dirtied_ns = time_monotonic_ns();
+}
+
+static bool is_clean(const struct volume_file *file) {
+  return file->sectors.count == 0 && !file->cut && file->size == file->durable_size &&
+         !file->reserved_changed;
+}
+
 /* Returns false only if every block of the range has been written before. The underlying file system cannot
  * distinguish written zeros from preallocated space reliably, so zeros after `written_end` count as
  * unwritten. */
@@ -151,8 +177,7 @@ static bool may_allocate(const struct volume_file *file, uint64_t offset, uint64
   for (uint64_t at = offset - offset % sizeof block; at < offset + size; at += sizeof block) {
     if (at < file->written_end)
       continue;
-    const ssize_t got = pread(file->fd, block, sizeof block, (off_t)at);
-    if (got < 0 || is_zero(block, (size_t)got))
+    if (is_zero(block, file_read_tree(file, block, sizeof block, at)))
       return true;
   }
   return false;
@@ -161,49 +186,47 @@ static bool may_allocate(const struct volume_file *file, uint64_t offset, uint64
 static void note_written(struct volume_file *file, uint64_t offset, uint64_t size) {
   if (offset - offset % ALLOCATION_SIZE <= file->written_end && offset + size > file->written_end)
     file->written_end = offset + size;
+  file->size = greatest(file->size, offset + size);
+  file->data_end = greatest(file->data_end, offset + size);
   file_touch(file);
 }
 
 /* ---- Writing and syncing ---- */
 
 /* Returns a copy of a range of clean, and so durable, sectors. Returns NULL if they are all zeros. */
-static unsigned char *durable_bytes(const struct volume_file *file, uint64_t first, uint64_t count,
-                                    int *status) {
+static unsigned char *durable_bytes(const struct volume_file *file, uint64_t first, uint64_t count) {
   const uint64_t offset = first * SECTOR_SIZE, size = count * SECTOR_SIZE;
   if (offset >= file->durable_size)
     return NULL;
   unsigned char *bytes = xcalloc(1, size);
-  const ssize_t got = pread(file->fd, bytes, size, (off_t)offset);
-  if (got < 0)
-    *status = -errno;
-  if (got > 0 && !is_zero(bytes, size))
+  if (!is_zero(bytes, file_read_tree(file, bytes, size, offset)))
     return bytes;
   free(bytes);
   return NULL;
 }
 
 /* Saves the durable content of the clean sectors in [from, to), and puts them into `state`. */
-static int keep(struct volume_file *file, uint64_t from, uint64_t to, enum sector_state state,
-                uint64_t order) {
+static void keep(struct volume_file *file, uint64_t from, uint64_t to, enum sector_state state,
+                 uint64_t order) {
+  /* Truncating a large file, or punching a large hole, must not load it into memory. */
+  file->exceeds_undo = (to - from) * SECTOR_SIZE > KEPT_LIMIT;
+  if (file->exceeds_undo)
+    return;
   struct extent extent = {.state = state};
-  int status = 0;
-  for (uint64_t at = from;
-       status == 0 && sectors_next_clean(&file->sectors, at, to, &extent.first, &extent.count);
+  for (uint64_t at = from; sectors_next_clean(&file->sectors, at, to, &extent.first, &extent.count);
        at = extent.first + extent.count) {
     extent.order = order + (extent.first - from);
-    extent.kept = durable_bytes(file, extent.first, extent.count, &status);
-    if (status == 0)
-      sectors_add(&file->sectors, extent);
+    extent.kept = durable_bytes(file, extent.first, extent.count);
+    sectors_add(&file->sectors, extent);
   }
-  return status;
 }
 
 /* Marks the bytes [offset, offset + size) as dirty. Call it before they change. */
-static int make_dirty(struct volume_file *file, uint64_t offset, uint64_t size) {
+static void make_dirty(struct volume_file *file, uint64_t offset, uint64_t size) {
   const uint64_t from = sector_of(offset), to = sectors_up_to(offset + size);
   const uint64_t order = atomic_fetch_add(&file->orders->next, to - from);
   sectors_revive(&file->sectors, from, to, order);
-  return keep(file, from, to, SECTOR_DIRTY, order);
+  keep(file, from, to, SECTOR_DIRTY, order);
 }
 
 /* Ends the writeback of these pages, with or without success. */
@@ -218,13 +241,19 @@ static uint64_t settle(struct volume_file *file, struct byte_range pages) {
   const uint64_t size = file->resized ? file->resized_to : file->durable_size;
   const uint64_t needed = least(pages.to, file->size);
   make_size_durable(file, needed > size ? needed : size);
+  file->durable_data_end = greatest(file->durable_data_end, least(pages.to, file->data_end));
   make_reserved_durable(file);
   if (ranges_next(&file->allocating, pages.from) < pages.to)
     touch_layout(file);
   ranges_remove(&file->allocating, pages.from, pages.to);
   forget_writes(file, pages);
-  return sectors_clean(&file->sectors, SECTOR_DIRTY, sector_of(pages.from), sector_of(pages.to)) *
-         SECTOR_SIZE;
+  const uint64_t synced =
+      sectors_clean(&file->sectors, SECTOR_DIRTY, sector_of(pages.from), sector_of(pages.to));
+  if (is_clean(file))
+    file->dirtied_ns = 0;
+  else if (sectors_count(&file->sectors, SECTOR_DIRTY) == 0)
+    file->dirtied_ns = time_monotonic_ns(); /* Doomed sectors remain, but no writeback takes them. */
+  return synced * SECTOR_SIZE;
 }
 
 /* Updates `continued` and `partial_pages` for a write. */
@@ -239,59 +268,59 @@ static void note_bounds(struct volume_file *file, struct byte_range write, bool 
     ranges_add(&file->partial_pages, pages.to - page_size, pages.to);
 }
 
-static void write_back(struct volume_file *file) {
-  if (file->sectors.kept_bytes > KEPT_LIMIT || file->sectors.count > EXTENTS_LIMIT)
-    settle(file, WHOLE_FILE);
+static uint64_t write_back(struct volume_file *file) {
+  const bool has_resize = file->cut || file->resized;
+  const uint64_t written = settle(file, WHOLE_FILE);
+  if (has_resize)
+    file->orders->is_commit_due = true;
+  return written;
+}
+
+static void unlock_after_change(struct volume_file *file) {
+  if (file->exceeds_undo || file->sectors.kept_bytes > KEPT_LIMIT || file->sectors.count > EXTENTS_LIMIT)
+    write_back(file);
+  file->exceeds_undo = false;
+  pthread_mutex_unlock(&file->mutex);
 }
 
 ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset,
                    bool is_buffered) {
-  lock(file);
-  ssize_t written = make_dirty(file, offset, size);
-  if (written == 0) {
-    if (may_allocate(file, offset, size))
-      ranges_add(&file->allocating, offset, offset + size);
-    note_bounds(file, (struct byte_range){offset, offset + size}, is_buffered);
-    written = pwrite(file->fd, data, size, (off_t)offset);
-    if (written < 0)
-      written = -errno;
-    else if (offset + (uint64_t)written > file->size)
-      file->size = offset + (uint64_t)written;
-    if (written > 0)
-      note_written(file, offset, (uint64_t)written);
-    write_back(file);
-  }
-  pthread_mutex_unlock(&file->mutex);
-  return written;
+  lock_for_change(file);
+  make_dirty(file, offset, size);
+  if (may_allocate(file, offset, size))
+    ranges_add(&file->allocating, offset, offset + size);
+  note_bounds(file, (struct byte_range){offset, offset + size}, is_buffered);
+  const int status = file_write_tree(file, data, size, offset);
+  if (status == 0)
+    note_written(file, offset, size);
+  unlock_after_change(file);
+  return status != 0 ? status : (ssize_t)size;
 }
 
 /* Records a truncation to `size`, and saves any durable content that it removes. */
-static int record_truncation(struct volume_file *file, uint64_t size) {
+static void record_truncation(struct volume_file *file, uint64_t size) {
   const uint64_t durable = file->cut ? file->cut_to : file->durable_size;
   const uint64_t end_sector = sectors_up_to(size);
   if (size >= durable && !file->cut) {
     /* Only unsynced growth is removed, so there is nothing to undo. */
     sectors_forget(&file->sectors, end_sector);
-    return 0;
+    return;
   }
   sectors_cut(&file->sectors, end_sector);
   if (size >= durable)
-    return 0;
-  const int status = keep(file, sector_of(size), sectors_up_to(durable), SECTOR_CUT, 0);
-  if (status != 0)
-    return status;
+    return;
+  keep(file, sector_of(size), sectors_up_to(durable), SECTOR_CUT, 0);
   if (!file->cut)
     file->cut_order = atomic_fetch_add(&file->orders->next, 1);
   file->cut = true;
   file->cut_to = size;
-  return 0;
 }
 
 int file_resize(struct volume_file *file, uint64_t size) {
-  lock(file);
-  int status = size < file->size ? record_truncation(file, size) : 0;
-  if (status == 0 && ftruncate(file->fd, (off_t)size) != 0)
-    status = -errno;
+  lock_for_change(file);
+  if (size < file->size)
+    record_truncation(file, size);
+  const int status = ftruncate(file->fd, (off_t)size) == 0 ? 0 : tree_error("resize a file");
   if (status == 0) {
     /* Dropping an unsynced append leaves the size in the journal as it was. */
     if (size < file->size && size == (file->resized ? file->resized_to : file->durable_size))
@@ -303,11 +332,11 @@ int file_resize(struct volume_file *file, uint64_t size) {
       release(file, size, UINT64_MAX);
     set_size(file, size);
     file->written_end = least(file->written_end, size);
+    file->data_end = least(file->data_end, size);
     ranges_remove(&file->allocating, size, UINT64_MAX);
     ranges_remove(&file->continued, sectors_up_to(size), UINT64_MAX);
   }
-  write_back(file);
-  pthread_mutex_unlock(&file->mutex);
+  unlock_after_change(file);
   return status;
 }
 
@@ -315,12 +344,14 @@ int file_allocate(struct volume_file *file, int mode, uint64_t offset, uint64_t 
   const bool clears = (mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0;
   if ((mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0)
     return -EOPNOTSUPP;
-  lock(file);
-  int status = 0;
+  lock_for_change(file);
   if (clears && offset < file->size)
-    status = make_dirty(file, offset, least(size, file->size - offset));
-  if (status == 0 && fallocate(file->fd, mode, (off_t)offset, (off_t)size) != 0)
-    status = -errno;
+    make_dirty(file, offset, least(size, file->size - offset));
+  int status = 0;
+  if (fallocate(file->fd, mode, (off_t)offset, (off_t)size) != 0) {
+    tree_note_lack("fallocate");
+    status = tree_error("preallocate a file");
+  }
   if (status == 0 && !(mode & FALLOC_FL_KEEP_SIZE) && offset + size > file->size)
     set_size(file, offset + size);
   if (status == 0 && (mode & FALLOC_FL_PUNCH_HOLE))
@@ -330,7 +361,7 @@ int file_allocate(struct volume_file *file, int mode, uint64_t offset, uint64_t 
   if (clears)
     file->written_end = least(file->written_end, offset);
   touch_layout(file);
-  pthread_mutex_unlock(&file->mutex);
+  unlock_after_change(file);
   return status;
 }
 
@@ -349,21 +380,33 @@ bool file_needs_space(struct volume_file *file, uint64_t offset, uint64_t size) 
   return needs;
 }
 
-void file_restore_reserved(struct volume_file *file, struct byte_range range) {
-  assert(!file->reserved_changed);
-  ranges_add(&file->reserved, range.from, range.to);
-  ranges_add(&file->durable_reserved, range.from, range.to);
+bool file_has_unwritten_space(const struct volume_file *file) {
+  return file->reserved.count > 0 || file->data_end < file->size;
 }
 
-int file_sync(struct volume_file *file, struct byte_range range, uint64_t *synced) {
+void file_restore_space(struct volume_file *file, uint64_t data_end, const struct ranges *reserved) {
+  assert(is_clean(file));
+  file->data_end = file->durable_data_end = least(data_end, file->size);
+  ranges_add_all(&file->reserved, reserved);
+  ranges_add_all(&file->durable_reserved, reserved);
+}
+
+uint64_t file_sync(struct volume_file *file, struct byte_range range) {
   lock(file);
   /* Hold the lock during the sync, because concurrent writes could not be distinguished from the synced
    * ones. */
-  const int status = fdatasync(file->fd) == 0 ? 0 : -errno;
-  if (status == 0)
-    *synced = settle(file, pages_of(range));
+  if (fdatasync(file->fd) != 0)
+    fuse_helper_give_up("sync a file");
+  const uint64_t synced = settle(file, pages_of(range));
   pthread_mutex_unlock(&file->mutex);
-  return status;
+  return synced;
+}
+
+uint64_t file_write_back(struct volume_file *file) {
+  lock(file);
+  const uint64_t written = write_back(file);
+  pthread_mutex_unlock(&file->mutex);
+  return written;
 }
 
 void file_doom(struct volume_file *file, struct byte_range range, int number) {
@@ -394,10 +437,13 @@ bool file_take_partial_page(struct volume_file *file, struct byte_range range, s
 
 bool file_is_clean(struct volume_file *file) {
   lock(file);
-  const bool clean =
-      file->sectors.count == 0 && !file->cut && file->size == file->durable_size && !file->reserved_changed;
+  const bool clean = is_clean(file);
   pthread_mutex_unlock(&file->mutex);
   return clean;
+}
+
+bool file_may_be_dirty(const struct volume_file *file) {
+  return file->dirtied_ns != 0;
 }
 
 uint64_t file_dirty_bytes(struct volume_file *file) {

@@ -5,7 +5,9 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -13,8 +15,38 @@
 
 #include "base/process/reap.h"
 #include "base/process/spawn.h"
+#include "base/process/status.h"
 
-#define ANSWER_TIMEOUT_MS 5000
+#define POLL_MS 100
+/* A helper is hung if this many polls in a row find all its threads asleep or stopped. */
+#define IDLE_POLLS_MAX 50
+/* An owner that is itself waiting for the mount continues only when the helper exits. */
+#define GIVE_UP_WAIT_S 5
+
+struct fuse_helper_report {
+  _Atomic int failed_errno; /* Set before `failed_action`. */
+  _Atomic(const char *) failed_action, lacking_call;
+};
+
+/* ---- In the helper's process ---- */
+
+static struct fuse_helper_report *own_report;
+
+void fuse_helper_give_up(const char *action) {
+  int none = 0;
+  assert(errno != 0);
+  if (atomic_compare_exchange_strong(&own_report->failed_errno, &none, errno))
+    own_report->failed_action = action;
+  sleep(GIVE_UP_WAIT_S);
+  _exit(1);
+}
+
+void fuse_helper_report_lack(const char *call) {
+  const char *none = NULL;
+  atomic_compare_exchange_strong(&own_report->lacking_call, &none, call);
+}
+
+/* ---- In the owner ---- */
 
 void fuse_helper_stop(struct fuse_helper *helper) {
   if (helper->control >= 0)
@@ -25,11 +57,19 @@ void fuse_helper_stop(struct fuse_helper *helper) {
   helper->pid = -1;
 }
 
+void fuse_helper_close(struct fuse_helper *helper) {
+  fuse_helper_stop(helper);
+  if (helper->report)
+    munmap(helper->report, sizeof *helper->report);
+  helper->report = NULL;
+}
+
 /* Runs in the child. Closes all inherited descriptors, which would otherwise keep the sockets of other
  * helpers open after their owner exits. */
 __attribute__((noreturn)) static void child_main(const struct fuse_helper *helper, int control,
                                                  void (*run)(int control, const void *context),
                                                  const void *context) {
+  own_report = helper->report;
   prctl(PR_SET_NAME, helper->name);
   log_open(helper->name, log_level());
   spawn_reset_signals();
@@ -43,51 +83,98 @@ __attribute__((noreturn)) static void child_main(const struct fuse_helper *helpe
   _exit(0);
 }
 
-static int lost_contact(const struct fuse_helper *helper, struct error *error, enum error_code code,
-                        const char *how) {
-  return error_set(error, code,
-                   "the %s (process %d) %s: see its messages in the run's log, then stop this "
-                   "run (nothing stays mounted) and start it again",
-                   helper->what, (int)helper->pid, how);
+/* Copies the helper's failure to `error` and returns its code, which is 0 if there was none. */
+static int failure_of(const struct fuse_helper *helper, struct error *error) {
+  if (error && helper->failure.code != 0)
+    *error = helper->failure;
+  return (int)helper->failure.code;
 }
 
+static void note_cause(struct fuse_helper *helper, int number, const char *action) {
+  const char *fix = "";
+  if (number == EMFILE)
+    fix = " (raise `ulimit -n`)";
+  else if (error_code_of(number) == ERR_NO_SPACE)
+    fix = " (free some space, or use another --store)";
+  errno = number;
+  error_set_errno(&helper->failure, error_code_of(number), "the %s cannot %s on this machine%s", helper->what,
+                  action, fix);
+}
+
+/* Returns true if the helper has failed. */
+static bool read_report(struct fuse_helper *helper) {
+  if (helper->failure.code == 0 && helper->report && helper->report->failed_action)
+    note_cause(helper, helper->report->failed_errno, helper->report->failed_action);
+  return helper->failure.code != 0;
+}
+
+static int lose_contact(struct fuse_helper *helper, struct error *error, enum error_code code,
+                        const char *how) {
+  if (!read_report(helper))
+    error_set(&helper->failure, code,
+              "the %s (process %d) %s: see its messages in the run's log, then stop this "
+              "run (nothing stays mounted) and start it again",
+              helper->what, (int)helper->pid, how);
+  return failure_of(helper, error);
+}
+
+/* The work of a power loss grows with the node's data, so no fixed time can limit it. */
 static int await_answer(struct fuse_helper *helper, void *answer, size_t size, struct error *error) {
-  const int64_t end_ns = time_monotonic_ns() + ANSWER_TIMEOUT_MS * NS_PER_MS;
   struct pollfd polls = {.fd = helper->control, .events = POLLIN};
-  for (int ready = 0; ready == 0 || (ready < 0 && errno == EINTR);) {
-    const int64_t left_ms = (end_ns - time_monotonic_ns()) / NS_PER_MS;
-    if (left_ms <= 0)
-      return lost_contact(helper, error, ERR_TIMEOUT, "is not responding");
-    ready = poll(&polls, 1, (int)left_ms);
+  for (int idle_polls = 0; poll(&polls, 1, POLL_MS) <= 0;) {
+    idle_polls = process_is_working(helper->pid) ? 0 : idle_polls + 1;
+    if (read_report(helper) || idle_polls == IDLE_POLLS_MAX)
+      return lose_contact(helper, error, ERR_TIMEOUT, "is not responding");
   }
   if (recv(helper->control, answer, size, MSG_DONTWAIT) != (ssize_t)size)
-    return lost_contact(helper, error, ERR_IO, "has exited");
+    return lose_contact(helper, error, ERR_IO, "has exited");
   const struct fuse_helper_answer *head = answer;
-  if (head->number == 0)
-    return 0;
-  errno = head->number;
-  return error_set_errno(error, error_code_of(head->number), "the %s cannot %s", helper->what, head->what);
+  if (head->number != 0)
+    note_cause(helper, head->number, head->what);
+  return failure_of(helper, error);
 }
 
-int fuse_helper_check(const struct fuse_helper *helper, struct error *error) {
+int fuse_helper_check(struct fuse_helper *helper, struct error *error) {
   struct pollfd state = {.fd = helper->control};
-  return poll(&state, 1, 0) > 0 ? lost_contact(helper, error, ERR_IO, "has exited") : 0;
+  if (read_report(helper) || poll(&state, 1, 0) > 0)
+    return lose_contact(helper, error, ERR_IO, "has exited");
+  return 0;
+}
+
+const char *fuse_helper_lack(const struct fuse_helper *helper) {
+  return helper->report ? helper->report->lacking_call : NULL;
 }
 
 int fuse_helper_call(struct fuse_helper *helper, const void *question, size_t question_size, void *answer,
                      size_t answer_size, struct error *error) {
+  if (read_report(helper))
+    return failure_of(helper, error);
   if (helper->control < 0)
     return error_set(error, ERR_IO, "the %s is not running", helper->what);
   if (send(helper->control, question, question_size, MSG_NOSIGNAL | MSG_DONTWAIT) != (ssize_t)question_size)
-    return lost_contact(helper, error, ERR_IO, "has exited");
+    return lose_contact(helper, error, ERR_IO, "has exited");
   return await_answer(helper, answer, answer_size, error);
+}
+
+static int fail_to_start(struct fuse_helper *helper, const char *action, struct error *error) {
+  note_cause(helper, errno, action);
+  return failure_of(helper, error);
 }
 
 int fuse_helper_start(struct fuse_helper *helper, void (*run)(int control, const void *context),
                       const void *context, void *answer, size_t size, struct error *error) {
   int ends[2];
+  if (read_report(helper))
+    return failure_of(helper, error);
+  if (!helper->report) {
+    void *page =
+        mmap(NULL, sizeof *helper->report, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (page == MAP_FAILED)
+      return fail_to_start(helper, "map memory", error);
+    helper->report = page;
+  }
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
-    return error_set_errno(error, ERR_IO, "cannot create a socket for the %s", helper->what);
+    return fail_to_start(helper, "create a socket", error);
   /* Block signals, so that no handler of this process runs in the child. */
   sigset_t all, before;
   sigfillset(&all);
@@ -101,9 +188,8 @@ int fuse_helper_start(struct fuse_helper *helper, void (*run)(int control, const
   close(ends[1]);
   helper->control = ends[0];
   errno = kept;
-  const int status = helper->pid < 0
-                         ? error_set_errno(error, ERR_IO, "cannot start a process for the %s", helper->what)
-                         : await_answer(helper, answer, size, error);
+  const int status = helper->pid < 0 ? fail_to_start(helper, "start a process", error)
+                                     : await_answer(helper, answer, size, error);
   if (status != 0)
     fuse_helper_stop(helper);
   return status;

@@ -1,4 +1,4 @@
-/* local_requests.c: descriptors, symbolic links, O_TMPFILE, extended attributes and DISK_SYNC_ALL. The local
+/* local_requests.c: descriptors, symbolic links, O_TMPFILE, extended attributes and ioctls. The local
  * disk of a node serves these requests; the shared store, which only the reference master uses, does not. */
 #include <errno.h>
 #include <fcntl.h>
@@ -9,21 +9,35 @@
 #include "nemesis/disk/control.h"
 #include "nemesis/disk/volume.h"
 
-static void attach_descriptor(struct disk_inode *inode, struct fuse_file_info *file) {
+static bool is_mappable(const struct fuse_file_info *file) {
+  return (file->flags & O_ACCMODE) == O_RDWR;
+}
+
+static void attach_descriptor(struct volume *volume, struct disk_inode *inode, struct fuse_file_info *file) {
+  inodes_pin(&volume->inodes, inode);
+  inode->file.mappable_opens += is_mappable(file);
   file->fh = (uintptr_t)descriptor_open(&inode->file);
   file->keep_cache = 1;
 }
 
+static void detach_descriptor(struct volume *volume, struct disk_inode *inode, struct fuse_file_info *file) {
+  descriptor_close(descriptor_of(file));
+  inode->file.mappable_opens -= is_mappable(file);
+  inodes_unpin(&volume->inodes, inode);
+}
+
 /* If the reply to an open fails, the kernel will not release the file. */
 static void open_file(fuse_req_t request, fuse_ino_t number, struct fuse_file_info *file) {
-  attach_descriptor(inode_of(request, number), file);
+  struct volume *volume = mount_of(request)->volume;
+  struct disk_inode *inode = inode_with_id(volume, number);
+  attach_descriptor(volume, inode, file);
   if (fuse_reply_open(request, file) != 0)
-    descriptor_close(descriptor_of(file));
+    detach_descriptor(volume, inode, file);
 }
 
 static void release_file(fuse_req_t request, fuse_ino_t number, struct fuse_file_info *file) {
-  (void)number;
-  descriptor_close(descriptor_of(file));
+  struct volume *volume = mount_of(request)->volume;
+  detach_descriptor(volume, inode_with_id(volume, number), file);
   fuse_reply_err(request, 0);
 }
 
@@ -55,19 +69,17 @@ static void create_unnamed(fuse_req_t request, fuse_ino_t parent, const char *na
   int status = -ENOSYS;
   if ((file->flags & O_TMPFILE) == O_TMPFILE)
     status = -switch_grow(mount, CALL_CREATE, directory, NULL);
-  if (status == 0) {
-    const int fd = openat(directory->fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, mode & 07777);
-    status = fd < 0 ? -errno : inodes_take(&mount->volume->inodes, fd, &inode);
-  }
+  if (status == 0)
+    status = names_create_unnamed(&mount->volume->names, mode & 07777, &inode);
   if (status == 0)
     status = volume_entry(mount, 0, inode, &entry);
   if (status != 0) {
     fuse_reply_err(request, -status);
     return;
   }
-  attach_descriptor(inode, file);
+  attach_descriptor(mount->volume, inode, file);
   if (fuse_reply_create(request, &entry, file) != 0)
-    descriptor_close(descriptor_of(file));
+    detach_descriptor(mount->volume, inode, file);
 }
 
 static void set_attribute(fuse_req_t request, fuse_ino_t number, const char *name, const char *value,
@@ -109,16 +121,28 @@ static void list_attributes(fuse_req_t request, fuse_ino_t number, size_t capaci
   get_attribute(request, number, NULL, capacity);
 }
 
-static void serve_ioctl(fuse_req_t request, fuse_ino_t number, unsigned command, void *argument,
-                        struct fuse_file_info *file, unsigned flags, const void *input, size_t input_size,
-                        size_t output_size) {
-  (void)argument, (void)file, (void)flags, (void)input, (void)input_size, (void)output_size;
-  const int result =
-      number == FUSE_ROOT_ID && command == DISK_SYNC_ALL ? volume_sync_all(mount_of(request)) : -ENOTTY;
+static void reply_sync_all(fuse_req_t request) {
+  const int result = volume_sync_all(mount_of(request));
   if (result < 0)
     fuse_reply_err(request, -result);
   else
     fuse_reply_ioctl(request, result, NULL, 0);
+}
+
+static void reply_mappable(fuse_req_t request, const struct mappable_files *previous) {
+  struct mappable_files files = {.last_number = previous->last_number};
+  volume_list_mappable(mount_of(request)->volume, &files);
+  fuse_reply_ioctl(request, 0, &files, sizeof files);
+}
+
+static void serve_ioctl(fuse_req_t request, fuse_ino_t number, unsigned command, void *,
+                        struct fuse_file_info *, unsigned, const void *input, size_t, size_t) {
+  if (number == FUSE_ROOT_ID && command == DISK_SYNC_ALL)
+    reply_sync_all(request);
+  else if (number == FUSE_ROOT_ID && command == DISK_LIST_MAPPABLE)
+    reply_mappable(request, input);
+  else
+    fuse_reply_err(request, ENOTTY);
 }
 
 struct fuse_lowlevel_ops local_disk_requests(void) {

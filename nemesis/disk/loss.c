@@ -2,7 +2,6 @@
  *
  * All unsynced changes (sectors, truncations and directory changes) are sorted in the order of writing. A
  * seeded choice decides whether each one survives. The lost changes are then undone by file.c and names.c. */
-#include <errno.h>
 #include <stdlib.h>
 
 #include "nemesis/disk/volume.h"
@@ -27,17 +26,13 @@ static void add(struct units *units, struct loss_unit unit) {
   units->total += unit.count;
 }
 
-static void add_file(void *context, struct disk_inode *inode) {
-  struct volume_file *file = &inode->file;
-  struct stat info;
-  if (inode->directory || file_is_clean(file) || fstat(inode->fd, &info) != 0 || info.st_nlink == 0)
-    return; /* Skip a file without unsynced changes, and one that has no link left and cannot come back. */
+static void add_file(struct units *units, struct volume_file *file) {
   if (file->cut)
-    add(context, (struct loss_unit){.order = file->cut_order, .count = 1, .file = file});
+    add(units, (struct loss_unit){.order = file->cut_order, .count = 1, .file = file});
   for (size_t i = 0; i < file->sectors.count; i++) {
     struct extent *extent = &file->sectors.extents[i];
     if (extent->state == SECTOR_DIRTY)
-      add(context,
+      add(units,
           (struct loss_unit){.order = extent->order, .count = extent->count, .file = file, .extent = extent});
   }
 }
@@ -53,25 +48,29 @@ struct verdicts {
   struct random random;
   uint64_t seen,
       prefix_length; /* For KEEPS_PREFIX: the number of changes seen so far, and the number that survive. */
-  double chance;     /* For KEEPS_SUBSET: the probability that a change survives. */
+  double chance;     /* For a random subset: the probability that a change survives. */
   /* If true, directory changes and truncations survive only in order, across all directories. */
   bool has_journal;
   /* With `has_journal`: a directory change or a truncation was lost, so all later ones are lost too. */
   bool journal_ended;
 };
 
+static bool is_random(enum disk_keeps keeps) {
+  return keeps == KEEPS_SUBSET || keeps == KEEPS_GAPLESS_SUBSET;
+}
+
 static struct verdicts verdicts_make(const struct disk_loss *loss, uint64_t total) {
   struct verdicts verdicts = {.keeps = loss->keeps};
   random_seed(&verdicts.random, loss->draw);
   if (loss->keeps == KEEPS_PREFIX)
     verdicts.prefix_length = random_below(&verdicts.random, total + 1);
-  if (loss->keeps == KEEPS_SUBSET)
+  if (is_random(loss->keeps))
     verdicts.chance = (const double[]){0.1, 0.5, 0.9}[random_below(&verdicts.random, 3)];
   return verdicts;
 }
 
 static bool next_survives(struct verdicts *verdicts) {
-  if (verdicts->keeps == KEEPS_SUBSET)
+  if (is_random(verdicts->keeps))
     return random_chance(&verdicts->random, verdicts->chance);
   return verdicts->seen++ < verdicts->prefix_length;
 }
@@ -87,45 +86,17 @@ static void decide(const struct loss_unit *unit, struct verdicts *verdicts) {
     unit->name->lost = !next_metadata_survives(verdicts);
   } else if (!unit->extent) {
     unit->file->cut_survives = next_metadata_survives(verdicts);
-  } else {
+  } else if (verdicts->keeps != KEEPS_NOTHING) {
     unit->extent->survives = xcalloc(unit->count, sizeof(bool));
     for (uint64_t i = 0; i < unit->count; i++)
       unit->extent->survives[i] = next_survives(verdicts);
   }
 }
 
-struct losing {
-  struct volume *volume;
-  int status;
-};
-
-static void lose_file(void *context, struct disk_inode *inode) {
-  struct losing *losing = context;
-  if (inode->directory || file_is_clean(&inode->file))
-    return;
-  const int status = file_lose(&inode->file, &losing->volume->bytes_lost);
-  losing->status = losing->status ? losing->status : status;
-}
-
-/* Counts the torn writes of a file, unless it has lost its name, so that the node cannot see them. */
-static void count_torn(void *context, struct disk_inode *inode) {
-  struct volume *volume = context;
-  char root[PATH_MAX], path[PATH_MAX];
-  if (inode->directory || inode->file.writes_torn == 0)
-    return;
-  descriptor_path(volume->root->fd, root);
-  const char *below = inode_path_below(inode, root, path);
-  if (!below)
-    return;
-  const bool was_syncing = inode->file.sync_interrupted || volume->unfinished_syncs > 0;
-  volume->writes_torn += inode->file.writes_torn;
-  volume->syncs_torn += was_syncing;
-  log_info("the power loss tore a write to %s%s", shown(below + 1), was_syncing ? " during its sync" : "");
-}
-
-int volume_lose(struct volume *volume, const struct disk_loss *loss) {
+static void decide_all(struct volume *volume, const struct inode_list *files, const struct disk_loss *loss) {
   struct units units = {0};
-  inodes_visit(&volume->inodes, add_file, &units);
+  for (size_t i = 0; i < files->count; i++)
+    add_file(&units, &files->items[i]->file);
   for (struct name_change *name = volume->names.oldest; name; name = name->after)
     add(&units, (struct loss_unit){.order = name->order, .count = 1, .name = name});
   if (units.count > 0)
@@ -135,9 +106,48 @@ int volume_lose(struct volume *volume, const struct disk_loss *loss) {
   for (size_t i = 0; i < units.count; i++)
     decide(&units.items[i], &verdicts);
   free(units.items);
-  struct losing losing = {.volume = volume};
-  inodes_visit(&volume->inodes, lose_file, &losing);
+}
+
+/* Lists the files with unsynced changes, except those that have no link left and cannot come back. */
+static struct inode_list list_changed(struct inodes *inodes) {
+  struct inode_list files = inodes_select(inodes, file_may_be_dirty);
+  size_t count = 0;
+  for (size_t i = 0; i < files.count; i++) {
+    struct disk_inode *inode = files.items[i];
+    if (!file_is_clean(&inode->file) && inode_is_reachable(inodes, inode))
+      files.items[count++] = inode;
+    else
+      inodes_unpin(inodes, inode);
+  }
+  files.count = count;
+  return files;
+}
+
+/* Counts the torn writes of a file, unless it has lost its name, so that the node cannot see them. */
+static void count_torn(struct volume *volume, struct disk_inode *inode) {
+  char buffer[PATH_MAX];
+  const char *path = inode->file.writes_torn > 0 ? inode_path(&volume->inodes, inode, buffer) : NULL;
+  if (!path)
+    return;
+  const bool was_syncing = inode->file.sync_interrupted || volume->unfinished_syncs > 0;
+  volume->writes_torn += inode->file.writes_torn;
+  volume->syncs_torn += was_syncing;
+  log_info("the power loss tore a write to %s%s", shown(path + 1), was_syncing ? " during its sync" : "");
+}
+
+int volume_lose(struct volume *volume, const struct disk_loss *loss) {
+  /* POSIX promises no order within an append. */
+  const bool allows_gaps = loss->keeps != KEEPS_GAPLESS_SUBSET || volume->durable_names != NAMES_OF_JOURNAL;
+  struct inode_list files = list_changed(&volume->inodes);
+  decide_all(volume, &files, loss);
+  for (size_t i = 0; i < files.count; i++) {
+    inodes_use(&volume->inodes, files.items[i]);
+    volume->bytes_lost += file_lose(&files.items[i]->file, allows_gaps);
+    inodes_leave(&volume->inodes, files.items[i]);
+  }
   const int status = names_lose(&volume->names, &volume->names_lost);
-  inodes_visit(&volume->inodes, count_torn, volume);
-  return losing.status ? losing.status : status;
+  for (size_t i = 0; i < files.count; i++)
+    count_torn(volume, files.items[i]);
+  inodes_release(&volume->inodes, &files);
+  return status;
 }

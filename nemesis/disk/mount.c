@@ -32,27 +32,23 @@ static bool open_root(struct volume *volume, const char *data, const char *hidde
   if (directory_make_private(data, NULL) != 0 || directory_remove(hidden, NULL) != 0 ||
       directory_make_private(hidden, NULL) != 0)
     return failed(answer, "create its directories");
-  const int hidden_fd = open(hidden, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  inodes_init(&volume->inodes, &volume->orders);
-  const int status = hidden_fd < 0 ? -errno : inodes_open(&volume->inodes, AT_FDCWD, data, &volume->root);
-  if (status != 0) {
-    errno = -status;
+  errno = -inodes_init(&volume->inodes, &volume->orders, data, hidden);
+  if (errno != 0)
     return failed(answer, "open its directories");
-  }
-  names_init(&volume->names, &volume->orders, &volume->inodes, hidden_fd);
+  names_init(&volume->names, &volume->orders, &volume->inodes);
   return false;
 }
 
 bool volume_open(struct volume *volume, const char *data, const char *hidden,
                  struct fuse_helper_answer *answer) {
   struct bytes saved = {0};
-  int status = reservations_read(hidden, &saved); /* open_root() empties the hidden directory. */
-  const bool lacking = open_root(volume, data, hidden, answer);
-  if (status == 0 && !lacking)
-    status = reservations_restore(volume, data, &saved);
+  errno = -reservations_read(hidden, &saved); /* open_root() empties the hidden directory. */
+  const bool lacking =
+      errno != 0 ? failed(answer, "read the preallocated ranges") : open_root(volume, data, hidden, answer);
+  if (!lacking)
+    reservations_restore(volume, &saved);
   bytes_free(&saved);
-  errno = -status;
-  return lacking || (status != 0 && failed(answer, "restore the preallocated ranges"));
+  return lacking;
 }
 
 /* Reads the next request. While the mount hangs, requests are left in the kernel's queue, where a process
@@ -74,10 +70,12 @@ static void *serve(void *argument) {
   struct fuse_buf request = {0};
   while (!fuse_session_exited(mount->session)) {
     const int got = receive(mount, &request);
-    if (got > 0)
+    if (got > 0) {
       fuse_session_process_buf(mount->session, &request);
-    else if (got != -EINTR && got != -EAGAIN)
+      request_finish(mount->volume);
+    } else if (got != -EINTR && got != -EAGAIN) {
       break; /* The file system was unmounted. */
+    }
   }
   free(request.mem);
   return NULL;
@@ -97,7 +95,7 @@ bool volume_mount_open(struct volume_mount *mount, struct volume *volume, const 
       .volume = volume, .is_shared = is_shared, .kept_ns = is_shared ? 0 : KEPT_FOR_EVER};
   pthread_mutex_init(&mount->next, NULL);
   switch_init(&mount->faults);
-  calls_init(&mount->calls, volume->root);
+  calls_init(&mount->calls);
   mount->session = fuse_session_new(&args, requests, sizeof *requests, mount);
   const int fd = open("/dev/fuse", O_RDWR | O_CLOEXEC | (is_shared ? O_NONBLOCK : 0));
   if (!mount->session || fd < 0)

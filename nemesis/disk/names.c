@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "base/base.h"
+#include "nemesis/disk/fuse_helper.h"
+#include "nemesis/disk/tree_errors.h"
 
 /* Maximum number of unsynced changes. Beyond it the oldest become durable, as when a file system's journal
  * fills up. */
@@ -25,22 +27,12 @@ static struct hidden_name hidden_name(uint64_t hidden) {
   return name;
 }
 
-void names_init(struct names *names, struct orders *orders, struct inodes *inodes, int hidden_fd) {
-  *names = (struct names){.orders = orders, .inodes = inodes, .hidden_fd = hidden_fd};
+void names_init(struct names *names, struct orders *orders, struct inodes *inodes) {
+  *names = (struct names){.orders = orders, .inodes = inodes};
   pthread_mutex_init(&names->mutex, NULL);
 }
 
 /* -- The list of changes (the mutex must be held) -------------------------------------------------------- */
-
-static void drop_hidden(struct names *names, const struct name_change *change) {
-  if (change->hidden == 0)
-    return;
-  const struct hidden_name name = hidden_name(change->hidden);
-  unlinkat(names->hidden_fd, name.text, change->inode->directory ? AT_REMOVEDIR : 0);
-  pthread_mutex_lock(&names->inodes->mutex);
-  change->inode->hidden--;
-  pthread_mutex_unlock(&names->inodes->mutex);
-}
 
 static void forget_change(struct names *names, struct name_change *change) {
   *(change->before ? &change->before->after : &names->oldest) = change->after;
@@ -57,7 +49,8 @@ static void forget_change(struct names *names, struct name_change *change) {
 }
 
 static void make_durable(struct names *names, struct name_change *change) {
-  drop_hidden(names, change);
+  if (change->hidden != 0)
+    inodes_drop_hidden(names->inodes, change->inode, hidden_name(change->hidden).text);
   forget_change(names, change);
 }
 
@@ -66,6 +59,7 @@ static void note(struct names *names, const struct name_change *noted) {
   struct name_change *change = xmalloc(sizeof *change);
   *change = *noted;
   change->order = atomic_fetch_add(&names->orders->next, 1);
+  change->made_ns = time_monotonic_ns();
   change->name = xstrdup(noted->name);
   change->to_name = noted->to_name ? xstrdup(noted->to_name) : NULL;
   struct disk_inode *const pinned[] = {change->directory, change->to_directory, change->inode};
@@ -88,17 +82,18 @@ static void note(struct names *names, const struct name_change *noted) {
 /* Logs a new entry. `result` is the return value of the system call that created it. */
 static int add(struct names *names, struct disk_inode *directory, const char *name, int result,
                struct disk_inode **inode) {
-  const int status = result != 0 ? -errno : inodes_open(names->inodes, directory->fd, name, inode);
+  const int status =
+      result != 0 ? tree_error("create a name") : inodes_find(names->inodes, directory, name, inode);
   if (status == 0)
     note(names, &(struct name_change){
                     .kind = NAME_ADDED, .directory = directory, .name = (char *)name, .inode = *inode});
   return status;
 }
 
-int names_look_up(struct names *names, const struct disk_inode *directory, const char *name,
+int names_look_up(struct names *names, struct disk_inode *directory, const char *name,
                   struct disk_inode **inode) {
   pthread_mutex_lock(&names->mutex);
-  const int status = inodes_open(names->inodes, directory->fd, name, inode);
+  const int status = inodes_find(names->inodes, directory, name, inode);
   pthread_mutex_unlock(&names->mutex);
   return status;
 }
@@ -106,7 +101,10 @@ int names_look_up(struct names *names, const struct disk_inode *directory, const
 int names_create(struct names *names, struct disk_inode *directory, const char *name, mode_t mode,
                  struct disk_inode **inode) {
   pthread_mutex_lock(&names->mutex);
-  const int status = add(names, directory, name, mknodat(directory->fd, name, mode, 0), inode);
+  const int result = mknodat(directory->fd, name, mode, 0);
+  if (result != 0)
+    tree_note_lack("mknod");
+  const int status = add(names, directory, name, result, inode);
   pthread_mutex_unlock(&names->mutex);
   return status;
 }
@@ -122,7 +120,10 @@ int names_make_directory(struct names *names, struct disk_inode *directory, cons
 int names_make_symlink(struct names *names, struct disk_inode *directory, const char *name,
                        const char *target, struct disk_inode **inode) {
   pthread_mutex_lock(&names->mutex);
-  const int status = add(names, directory, name, symlinkat(target, directory->fd, name), inode);
+  const int result = symlinkat(target, directory->fd, name);
+  if (result != 0)
+    tree_note_lack("symlink");
+  const int status = add(names, directory, name, result, inode);
   pthread_mutex_unlock(&names->mutex);
   return status;
 }
@@ -131,45 +132,63 @@ int names_link(struct names *names, struct disk_inode *inode, struct disk_inode 
                const char *name) {
   const struct descriptor_link file = descriptor_link(inode->fd);
   pthread_mutex_lock(&names->mutex);
-  const int status = linkat(AT_FDCWD, file.path, directory->fd, name, AT_SYMLINK_FOLLOW) == 0 ? 0 : -errno;
-  if (status == 0)
-    note(names, &(struct name_change){
-                    .kind = NAME_ADDED, .directory = directory, .name = (char *)name, .inode = inode});
+  const int result = linkat(AT_FDCWD, file.path, directory->fd, name, AT_SYMLINK_FOLLOW);
+  if (result != 0)
+    tree_note_lack("link");
+  const int status = add(names, directory, name, result, &inode);
   pthread_mutex_unlock(&names->mutex);
   return status;
 }
 
-static bool is_empty(const struct disk_inode *directory) {
-  const int fd = openat(directory->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  DIR *stream = fd < 0 ? NULL : fdopendir(fd);
+int names_create_unnamed(struct names *names, mode_t mode, struct disk_inode **inode) {
+  struct disk_inode *directory = names->inodes->hidden;
+  pthread_mutex_lock(&names->mutex);
+  const struct hidden_name hidden = hidden_name(++names->next_hidden);
+  const int status = mknodat(directory->fd, hidden.text, mode, 0) != 0
+                         ? tree_error("create a name")
+                         : inodes_find(names->inodes, directory, hidden.text, inode);
+  if (status == 0)
+    inodes_drop_hidden(names->inodes, *inode, hidden.text);
+  pthread_mutex_unlock(&names->mutex);
+  return status;
+}
+
+/* Returns 0 if the directory `name` is empty, or else -errno. */
+static int check_empty(const struct disk_inode *parent, const char *name) {
+  DIR *stream = directory_open_at(parent->fd, name);
+  if (!stream)
+    return tree_error("list a directory");
   size_t entries = 0;
-  while (stream && entries < 3 && readdir(stream))
+  while (entries < 3 && readdir(stream))
     entries++;
-  if (stream)
-    closedir(stream);
-  return entries < 3; /* Only "." and "..". */
+  closedir(stream);
+  return entries < 3 ? 0 : -ENOTEMPTY; /* An empty one has only "." and "..". */
+}
+
+/* Moves an entry to the hidden directory, where its number is then `next_hidden`. */
+static int move_to_hidden(struct names *names, struct disk_inode *directory, const char *name) {
+  const struct hidden_name hidden = hidden_name(++names->next_hidden);
+  return inodes_rename(names->inodes, directory, name, names->inodes->hidden, hidden.text, 0);
 }
 
 /* Moves `name`, if it exists, to the hidden directory. Sets the change's `hidden` and `inode`, and counts one
  * lookup of that inode. */
 static int hide(struct names *names, struct disk_inode *directory, const char *name,
                 struct name_change *change) {
-  int status = inodes_open(names->inodes, directory->fd, name, &change->inode);
+  struct disk_inode *inode;
+  int status = inodes_find(names->inodes, directory, name, &inode);
   if (status != 0)
     return status;
-  if (change->inode->directory && !is_empty(change->inode))
-    status = -ENOTEMPTY;
-  const struct hidden_name hidden = hidden_name(++names->next_hidden);
-  if (status == 0 && renameat(directory->fd, name, names->hidden_fd, hidden.text) != 0)
-    status = -errno;
+  if (inode->directory)
+    status = check_empty(directory, name);
+  if (status == 0)
+    status = move_to_hidden(names, directory, name);
   if (status != 0) {
-    inodes_forget(names->inodes, change->inode, 1);
+    inodes_forget(names->inodes, inode, 1);
     return status;
   }
+  change->inode = inode;
   change->hidden = names->next_hidden;
-  pthread_mutex_lock(&names->inodes->mutex);
-  change->inode->hidden++;
-  pthread_mutex_unlock(&names->inodes->mutex);
   return 0;
 }
 
@@ -177,12 +196,7 @@ static int hide(struct names *names, struct disk_inode *directory, const char *n
 static int unhide(struct names *names, struct disk_inode *directory, const char *name,
                   const struct name_change *change) {
   const struct hidden_name hidden = hidden_name(change->hidden);
-  if (renameat(names->hidden_fd, hidden.text, directory->fd, name) != 0)
-    return -errno;
-  pthread_mutex_lock(&names->inodes->mutex);
-  change->inode->hidden--;
-  pthread_mutex_unlock(&names->inodes->mutex);
-  return 0;
+  return inodes_rename(names->inodes, names->inodes->hidden, hidden.text, directory, name, 0);
 }
 
 int names_remove(struct names *names, struct disk_inode *directory, const char *name) {
@@ -207,30 +221,31 @@ int names_move(struct names *names, struct disk_inode *directory, const char *na
   if ((flags & ~(unsigned)(RENAME_NOREPLACE | RENAME_EXCHANGE)) != 0)
     return -EINVAL;
   pthread_mutex_lock(&names->mutex);
-  int status = 0;
-  if (flags == 0 && faccessat(to_directory->fd, to_name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
-    status = hide(names, to_directory, to_name, &change);
-  if (status == 0 && renameat2(directory->fd, name, to_directory->fd, to_name, flags) != 0) {
-    status = -errno;
-    if (change.inode)
-      unhide(names, to_directory, to_name, &change);
-  }
+  int status = flags == 0 ? hide(names, to_directory, to_name, &change) : 0;
+  if (status == 0 || status == -ENOENT)
+    status = inodes_rename(names->inodes, directory, name, to_directory, to_name, flags);
+  /* The kernel refuses an invalid rename itself, so EINVAL means that the tree does not know the flag. */
+  if (status == -EINVAL && flags != 0)
+    fuse_helper_report_lack(flags == RENAME_EXCHANGE ? "RENAME_EXCHANGE" : "RENAME_NOREPLACE");
   if (status == 0)
     note(names, &change);
-  inodes_touch(names->inodes, to_directory->fd, to_name);
-  if (change.kind == NAME_EXCHANGED)
-    inodes_touch(names->inodes, directory->fd, name);
+  else if (change.hidden)
+    unhide(names, to_directory, to_name, &change);
   if (change.hidden)
     inodes_forget(names->inodes, change.inode, 1);
   pthread_mutex_unlock(&names->mutex);
   return status;
 }
 
-static int write_attribute(const struct disk_inode *inode, const char *name, const char *value, size_t size,
-                           int flags) {
+/* ENOSPC here usually means that the value does not fit into the inode, so the node receives it. */
+static int write_attribute(struct names *names, struct disk_inode *inode, const char *name, const char *value,
+                           size_t size, int flags) {
+  inodes_use(names->inodes, inode);
   const struct descriptor_link file = descriptor_link(inode->fd);
   const int result = value ? setxattr(file.path, name, value, size, flags) : removexattr(file.path, name);
-  return result == 0 ? 0 : -errno;
+  const int status = result == 0 ? 0 : -errno;
+  inodes_leave(names->inodes, inode);
+  return status;
 }
 
 int names_set_attribute(struct names *names, struct disk_inode *inode, const char *name, const char *value,
@@ -247,7 +262,10 @@ int names_set_attribute(struct names *names, struct disk_inode *inode, const cha
       status = -errno;
   }
   if (status == 0)
-    status = write_attribute(inode, name, value, size, flags);
+    status = write_attribute(names, inode, name, value, size, flags);
+  /* Every file system refuses some other namespaces. */
+  if (status == -EOPNOTSUPP && text_begins(text_of(name), text_of("user.")))
+    fuse_helper_report_lack("setxattr");
   if (status == 0)
     note(names, &change);
   else
@@ -302,17 +320,16 @@ void names_commit(struct names *names) {
   pthread_mutex_unlock(&names->mutex);
 }
 
-/* Moves an entry to the hidden directory instead of deleting it, because undoing an earlier change may have
- * to move something out of it. */
-static int move_to_hidden(struct names *names, const struct disk_inode *directory, const char *name) {
-  const struct hidden_name hidden = hidden_name(++names->next_hidden);
-  return renameat(directory->fd, name, names->hidden_fd, hidden.text) == 0 ? 0 : -errno;
+void names_write_back(struct names *names, int64_t before_ns) {
+  pthread_mutex_lock(&names->mutex);
+  while (names->oldest && names->oldest->made_ns <= before_ns)
+    make_durable(names, names->oldest);
+  pthread_mutex_unlock(&names->mutex);
 }
 
 static int move_back(struct names *names, const struct name_change *change) {
-  int status = 0;
-  if (renameat(change->to_directory->fd, change->to_name, change->directory->fd, change->name) != 0)
-    status = -errno;
+  int status =
+      inodes_rename(names->inodes, change->to_directory, change->to_name, change->directory, change->name, 0);
   /* EINVAL: a later move has survived, and each directory would now be inside the other. Both become
    * unreachable. */
   if (status == -EINVAL)
@@ -322,26 +339,26 @@ static int move_back(struct names *names, const struct name_change *change) {
   return status;
 }
 
-static int exchange_back(const struct name_change *change) {
-  if (renameat2(change->directory->fd, change->name, change->to_directory->fd, change->to_name,
-                RENAME_EXCHANGE) == 0)
-    return 0;
+static int exchange_back(struct names *names, const struct name_change *change) {
+  const int status = inodes_rename(names->inodes, change->directory, change->name, change->to_directory,
+                                   change->to_name, RENAME_EXCHANGE);
   /* EINVAL: a surviving move has put one entry below the other, so the exchange has to survive too. */
-  return errno == EINVAL ? 0 : -errno;
+  return status == -EINVAL ? 0 : status;
 }
 
 static int undo(struct names *names, const struct name_change *change) {
   switch (change->kind) {
   case NAME_ADDED:
+    /* The entry is not deleted, because undoing an earlier change may have to move something out of it. */
     return move_to_hidden(names, change->directory, change->name);
   case NAME_REMOVED:
     return unhide(names, change->directory, change->name, change);
   case NAME_MOVED:
     return move_back(names, change);
   case NAME_EXCHANGED:
-    return exchange_back(change);
+    return exchange_back(names, change);
   case NAME_ATTRIBUTE:
-    return write_attribute(change->directory, change->name, change->old_value, change->old_size, 0);
+    return write_attribute(names, change->directory, change->name, change->old_value, change->old_size, 0);
   }
   return -EINVAL;
 }

@@ -14,7 +14,7 @@
 #ifndef ASSAY_NEMESIS_DISK_NAMES_H
 #define ASSAY_NEMESIS_DISK_NAMES_H
 
-#include "nemesis/disk/inodes.h"
+#include "nemesis/disk/inodes/inodes.h"
 
 enum name_kind { NAME_ADDED, NAME_REMOVED, NAME_MOVED, NAME_EXCHANGED, NAME_ATTRIBUTE };
 
@@ -22,6 +22,7 @@ struct name_change {
   struct name_change *before, *after;
   enum name_kind kind;
   uint64_t order;
+  int64_t made_ns; /* Monotonic time of the change. */
   /* The changed directory. For NAME_ATTRIBUTE, the inode that has the attribute. */
   struct disk_inode *directory;
   struct disk_inode *to_directory; /* The second directory of a move or an exchange, or NULL. */
@@ -40,18 +41,17 @@ struct names {
   struct inodes *inodes;
   struct name_change *oldest, *newest;
   size_t count;
-  int hidden_fd; /* Descriptor of the hidden directory. */
   uint64_t next_hidden;
 };
 
-void names_init(struct names *names, struct orders *orders, struct inodes *inodes, int hidden_fd);
+void names_init(struct names *names, struct orders *orders, struct inodes *inodes);
 
-/* Like inodes_open(), but atomic with respect to renames, because other mounts may use the same directory. */
-int names_look_up(struct names *names, const struct disk_inode *directory, const char *name,
+/* Like inodes_find(), but atomic with respect to renames, because other mounts may use the same directory. */
+int names_look_up(struct names *names, struct disk_inode *directory, const char *name,
                   struct disk_inode **inode);
 /* These work like mknod, mkdir, symlink, link, unlink or rmdir, and renameat2, and return 0 or -errno. Those
- * that store `*inode` count one lookup of it. For names_create(), a `mode` without a file type creates a
- * regular file. */
+ * that create a name count one lookup of its inode. The caller must use the inodes that it passes. For
+ * names_create(), a `mode` without a file type creates a regular file. */
 int names_create(struct names *names, struct disk_inode *directory, const char *name, mode_t mode,
                  struct disk_inode **inode);
 int names_make_directory(struct names *names, struct disk_inode *directory, const char *name, mode_t mode,
@@ -62,6 +62,8 @@ int names_link(struct names *names, struct disk_inode *inode, struct disk_inode 
 int names_remove(struct names *names, struct disk_inode *directory, const char *name);
 int names_move(struct names *names, struct disk_inode *directory, const char *name,
                struct disk_inode *to_directory, const char *to_name, unsigned flags);
+/* Creates a regular file without a name, as O_TMPFILE does, and counts one lookup of it. */
+int names_create_unnamed(struct names *names, mode_t mode, struct disk_inode **inode);
 /* As setxattr, or as removexattr if `value` is NULL. Returns 0 or -errno. */
 int names_set_attribute(struct names *names, struct disk_inode *inode, const char *name, const char *value,
                         size_t size, int flags);
@@ -70,6 +72,8 @@ int names_set_attribute(struct names *names, struct disk_inode *inode, const cha
 void names_sync(struct names *names, struct disk_inode *inode);
 /* Commits the journal: makes all logged changes durable, and all sizes set by ftruncate() or fallocate(). */
 void names_commit(struct names *names);
+/* Makes the changes durable that were made until the monotonic time `before_ns`. */
+void names_write_back(struct names *names, int64_t before_ns);
 
 /* Undoes the changes that are marked `lost` and those that depend on them; the others become durable. Adds
  * the number of undone changes to `*lost`. Returns 0 or -errno. No request may be in progress. */

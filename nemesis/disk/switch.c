@@ -83,10 +83,34 @@ static struct disk_fault present_fault(struct volume_mount *mount) {
   return fault;
 }
 
-int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size,
-                 bool is_writeback) {
-  int number =
-      is_writeback ? calls_record_writeback(mount, inode) : calls_record(mount, CALL_WRITE, inode, NULL);
+/* Returns how many bytes of a write a full disk accepts, or 0. ext4 fills the last block that it has, so a
+ * write that crosses a block boundary ends there. */
+static size_t part_that_fits(uint64_t offset, size_t size) {
+  const size_t used = offset % ALLOCATION_SIZE;
+  if (used + size > ALLOCATION_SIZE)
+    return ALLOCATION_SIZE - used;
+  /* A log of small records would cross a boundary a little later, but here it cannot grow that far. Aligned
+   * records never cross one, and neither does the first write to a block. */
+  const bool is_aligned = ALLOCATION_SIZE % size == 0 && used % size == 0;
+  return used == 0 || is_aligned ? 0 : size / 2;
+}
+
+/* Cuts the first write to each file short that does not fit. Returns false if nothing is accepted. */
+static bool cut_short(struct volume_mount *mount, struct volume_file *file, uint64_t offset, size_t *size) {
+  pthread_mutex_lock(&mount->faults.mutex);
+  const uint64_t setting = mount->faults.setting;
+  pthread_mutex_unlock(&mount->faults.mutex);
+  const size_t part = part_that_fits(offset, *size);
+  if (part == 0 || atomic_exchange(&file->short_write_setting, setting) == setting)
+    return false;
+  *size = part;
+  return true;
+}
+
+int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t *size,
+                 enum write_origin origin) {
+  int number = origin == WRITE_FROM_MAPPING ? calls_record_writeback(mount, inode)
+                                            : calls_record(mount, CALL_WRITE, inode, NULL);
   if (number != 0)
     return number;
   pthread_mutex_lock(&mount->faults.mutex);
@@ -95,7 +119,10 @@ int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t 
   const struct disk_fault fault = present_fault(mount);
   if (number != 0 || !fault.full)
     return number;
-  return fault.full_for_all || file_needs_space(&inode->file, offset, size) ? no_space(mount, &fault) : 0;
+  if (!fault.full_for_all && !file_needs_space(&inode->file, offset, *size))
+    return 0;
+  number = no_space(mount, &fault);
+  return origin == WRITE_BUFFERED && cut_short(mount, &inode->file, offset, size) ? 0 : number;
 }
 
 int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mode, uint64_t offset,
@@ -110,6 +137,11 @@ int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mo
 
 bool switch_is_off(struct volume_mount *mount) {
   return present_fault(mount).off;
+}
+
+bool switch_loses_power(struct volume_mount *mount) {
+  const struct disk_fault fault = present_fault(mount);
+  return fault.fades || fault.off;
 }
 
 /* The kernel truncates a direct append that fails, which must not remove one that a power loss interrupts. */

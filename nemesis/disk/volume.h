@@ -25,7 +25,6 @@ struct fault_switch {
 /* The call sites seen so far, and the progress towards the single call that is to fail. */
 struct disk_calls {
   pthread_mutex_t mutex;
-  char root[PATH_MAX]; /* Path of the volume's root directory. */
   struct disk_places seen;
   int64_t last_ns[DISK_PLACES_MAX]; /* Time of the last call at each site. */
   struct disk_once once;
@@ -44,7 +43,6 @@ struct volume {
   struct orders orders;
   struct inodes inodes;
   struct names names;
-  struct disk_inode *root;
   enum disk_names durable_names;
   struct node_places *places; /* NULL without crash points */
   uint64_t bytes_lost, names_lost, writes_torn, syncs_torn;
@@ -66,6 +64,7 @@ struct volume_mount {
    * time at which the last cached response expires. */
   _Atomic int64_t kept_ns, kept_until_ns;
   _Atomic int cache_fillers; /* Number of threads that are putting pages into the kernel's cache. */
+  int64_t write_back_ns;     /* When the next periodic writeback is due. */
   struct disk_calls calls;
   struct fault_switch faults;
   struct disk_tally tally;
@@ -93,8 +92,10 @@ void switch_init(struct fault_switch *faults);
 void switch_set(struct volume_mount *mount, const struct disk_fault *fault);
 int switch_read(struct volume_mount *mount);
 void switch_list(struct volume_mount *mount);
-int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t size,
-                 bool is_writeback);
+enum write_origin { WRITE_BUFFERED, WRITE_DIRECT, WRITE_FROM_MAPPING };
+/* A full disk may reduce `*size` instead of failing. */
+int switch_write(struct volume_mount *mount, struct disk_inode *inode, uint64_t offset, size_t *size,
+                 enum write_origin origin);
 int switch_allocate(struct volume_mount *mount, struct disk_inode *inode, int mode, uint64_t offset,
                     uint64_t size);
 int switch_resize(struct volume_mount *mount, struct disk_inode *inode);
@@ -103,6 +104,8 @@ int switch_grow(struct volume_mount *mount, enum disk_call call, struct disk_ino
 int switch_sync(struct volume_mount *mount, struct disk_inode *inode);
 /* Returns true if the power is off. */
 bool switch_is_off(struct volume_mount *mount);
+/* Returns true if the power is off or about to fail. */
+bool switch_loses_power(struct volume_mount *mount);
 /* Blocks while the mount hangs. */
 void switch_wait_while_hung(struct volume_mount *mount);
 /* Returns true if statfs() must report no free space. */
@@ -110,7 +113,7 @@ bool switch_reports_full(struct volume_mount *mount);
 
 /* -- calls.c: failing a single call ---------------------------------------------------------------------- */
 
-void calls_init(struct disk_calls *calls, const struct disk_inode *root);
+void calls_init(struct disk_calls *calls);
 void calls_set(struct disk_calls *calls, const struct disk_fault *fault);
 /* Records a call on `inode` or, if `name` is not NULL, on that entry of it. Returns 0, or the errno that the
  * call must fail with. */
@@ -127,20 +130,36 @@ void calls_copy(struct disk_calls *calls, struct disk_places *places);
 /* Applies a power loss to the tree. Returns 0 or -errno. No request may be in progress. */
 int volume_lose(struct volume *volume, const struct disk_loss *loss);
 
-/* ---- reservations.c: all functions return 0 or -errno ---- */
+/* ---- reservations.c: an int is 0 or -errno ---- */
 
-/* Saves the preallocated ranges of all files for the next process. No request may be in progress. */
+/* Saves the unwritten space of all files for the next process. No request may be in progress. */
 int reservations_save(struct volume *volume);
 /* Reads the saved ranges, if there are any. The caller frees `saved`. */
 int reservations_read(const char *hidden, struct bytes *saved);
-/* Assigns the saved ranges to the files of the tree `data`, which must not be mounted over. */
-int reservations_restore(struct volume *volume, const char *data, const struct bytes *saved);
+/* Assigns the saved ranges to the files of the tree. Modifies `saved`. */
+void reservations_restore(struct volume *volume, struct bytes *saved);
 
 /* ---- sync_all.c ---- */
 
 /* Makes all data and names durable, as one sync under the mount's faults. Returns `failed_syncs` afterwards,
  * or -ESHUTDOWN if the power is off. */
 int volume_sync_all(struct volume_mount *mount);
+struct mappable_files;
+/* Serves DISK_LIST_MAPPABLE (control.h). */
+void volume_list_mappable(struct volume *volume, struct mappable_files *files);
+
+/* ---- write_back.c ---- */
+
+/* Linux writes back what has been dirty for this long (vm.dirty_expire_centisecs). */
+#define DIRTY_EXPIRE_NS (30 * NS_PER_S)
+
+/* Makes the changes of names durable that are at least `age_ns` old, and every file whose oldest unsynced
+ * change is. No fault applies. */
+void volume_write_back(struct volume *volume, int64_t age_ns);
+/* Commits the journal if the writeback of a file requires that. The caller must hold no lock. */
+void volume_commit_if_due(struct volume *volume);
+/* Receives the next message from `control`, like recv(). Meanwhile, writes back the changes that expire. */
+ssize_t volume_await_command(struct volume_mount *mount, int control, void *command, size_t size);
 
 /* ---- requests.c ---- */
 
@@ -150,7 +169,12 @@ extern const struct fuse_lowlevel_ops volume_requests;
 static inline struct volume_mount *mount_of(fuse_req_t request) {
   return fuse_req_userdata(request);
 }
+/* Returns the inode with a FUSE node id. Its descriptor may be closed. */
+struct disk_inode *inode_with_id(const struct volume *volume, fuse_ino_t number);
+/* Returns an inode of the request, whose descriptor then stays open until request_finish(). */
 struct disk_inode *inode_of(fuse_req_t request, fuse_ino_t number);
+/* Call it in the thread that has handled a request. */
+void request_finish(struct volume *volume);
 /* Fills in the FUSE entry for an inode that was looked up or created. A `status` of -ENOENT gives a negative
  * entry. */
 int volume_entry(struct volume_mount *mount, int status, struct disk_inode *inode,

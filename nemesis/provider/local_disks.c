@@ -44,7 +44,7 @@ static void probe_sync_filter(struct local_disks *disks) {
   if (sync_filter_supported(&cause) != 0)
     error_set(
         &disks->warning, ERR_UNSUPPORTED,
-        "sync(2) and syncfs(2) make nothing durable on the simulated disks, so a system that relies on them can be wrongly reported to lose data: %s",
+        "sync(2) and syncfs(2) make nothing durable on the simulated disks, so a violation after a power loss is inconclusive: %s",
         cause.message);
 }
 
@@ -86,7 +86,7 @@ bool local_disks_total(struct local_disks *disks, size_t node, struct disk_count
 }
 
 int local_disks_write_back_one(struct local_disks *disks, size_t node, struct error *error) {
-  return disks->disks[node] ? disk_write_back(disks->disks[node], error) : 0;
+  return disks->disks[node] ? disk_write_back(disks->disks[node], 0, error) : 0;
 }
 
 int local_disks_write_back(struct local_disks *disks, struct error *error) {
@@ -101,6 +101,22 @@ int local_disks_write_back(struct local_disks *disks, struct error *error) {
 const char *local_disk_warning(const struct cluster *cluster) {
   const struct local_disks *disks = local_disks(cluster);
   return disks->warning.code != 0 ? disks->warning.message : NULL;
+}
+
+const char *local_lacking_disk_call(const struct cluster *cluster) {
+  const struct local_disks *disks = local_disks(cluster);
+  const char *call = NULL;
+  for (size_t i = 0; i < cluster->size && disks->disks[i] && !call; i++)
+    call = disk_lacking_call(disks->disks[i]);
+  return call;
+}
+
+int local_check_disks(struct cluster *cluster, struct error *error) {
+  struct local_disks *disks = local_disks(cluster);
+  int status = 0;
+  for (size_t i = 0; i < cluster->size && disks->disks[i] && status == 0; i++)
+    status = disk_check(disks->disks[i], error);
+  return status;
 }
 
 static int begin(struct local_disks *disks, size_t node, struct error *error) {

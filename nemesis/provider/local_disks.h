@@ -24,6 +24,8 @@ int local_disks_write_back_one(struct local_disks *disks, size_t node, struct er
 
 /* Members of struct provider_functions. */
 const char *local_disk_warning(const struct cluster *cluster);
+const char *local_lacking_disk_call(const struct cluster *cluster);
+int local_check_disks(struct cluster *cluster, struct error *error);
 int local_set_disk(struct cluster *cluster, size_t node, const struct disk_fault *fault, struct error *error);
 int local_lose_power(struct cluster *cluster, size_t node, const struct disk_loss *loss, struct error *error);
 bool local_can_rot(const struct cluster *cluster, size_t node, const struct disk_rot *rot,
@@ -36,6 +38,7 @@ int local_count_disk(struct cluster *cluster, size_t node, struct disk_counters 
 #define LOCAL_DISKS                                                                                          \
   .set_disk = local_set_disk, .lose_power = local_lose_power, .can_rot = local_can_rot,                      \
   .rot_disk = local_rot_disk, .restore_disk = local_restore_disk, .count_disk = local_count_disk,            \
-  .disk_warning = local_disk_warning
+  .disk_warning = local_disk_warning, .lacking_disk_call = local_lacking_disk_call,                          \
+  .check_disks = local_check_disks
 
 #endif

@@ -87,7 +87,7 @@ static double random_log_uniform(struct random *random, double low, double high)
 }
 
 static double generate_number(const struct drawn_number *number, struct random *random, double before) {
-  static const int errors[] = {EIO, EIO, ENOSPC, EDQUOT};
+  static const int errors[] = {EIO, EIO, ENOSPC, EDQUOT}, keeps[] = {0, 1, 3};
   double value = 0, unit;
   switch (number->draw) {
   case DRAW_LOG:
@@ -108,6 +108,8 @@ static double generate_number(const struct drawn_number *number, struct random *
     return 1 / (1 + random_log_uniform(random, number->low, number->high));
   case DRAW_ERRNO:
     return errors[random_below(random, ARRAY_SIZE(errors))];
+  case DRAW_KEEPS:
+    return keeps[random_between(random, 0, ARRAY_SIZE(keeps) - 1)];
   case DRAW_SEED:
     return (double)random_below(random, UINT64_C(1) << 32);
   }

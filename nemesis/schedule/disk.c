@@ -30,7 +30,7 @@ static int aim_rot(const struct aiming *aiming) {
 #define LOSS(whom, summary)                                                                                  \
   DISK("power-loss-" whom, summary), .kind = FAULT_POWER_LOSS,                                               \
                                      .touches = TOUCHES_PROCESSES | TOUCHES_STORED,                          \
-                                     .numbers = {{"keeps", DRAW_WHOLE, 0, 2, 1}, {"draw", DRAW_SEED}}
+                                     .numbers = {{"keeps", DRAW_KEEPS}, {"draw", DRAW_SEED}}
 /* A node that starts on a full disk may exit, so these faults exclude process faults on the same node. */
 #define FULL(of, summary)                                                                                    \
   DISK(of, summary), .touches = TOUCHES_PROCESSES | TOUCHES_DISKS, .nodes_min = 1,                           \

@@ -181,7 +181,8 @@ enum draw {
   DRAW_FASTER,    /* 1 + x, where x is log-uniform from `low` to `high`. */
   DRAW_SLOWER,    /* 1 / (1 + x), where x is log-uniform from `low` to `high`. */
   DRAW_ERRNO,     /* EIO half of the time, otherwise ENOSPC or EDQUOT. */
-  DRAW_SEED,      /* A seed for the random choices made while the fault is injected. */
+  DRAW_KEEPS, /* What a power loss keeps: 0, 1 or 3. Only a schedule gives 2, which leaves gaps in appends. */
+  DRAW_SEED,  /* A seed for the random choices made while the fault is injected. */
 };
 struct drawn_number {
   const char *name;

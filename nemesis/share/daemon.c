@@ -41,8 +41,10 @@ void share_run(int control, const struct share_places *places) {
   struct share_question question;
   const bool failed = open_all(store, places, &answer.done);
   ssize_t sent = send(control, &answer, sizeof answer, MSG_NOSIGNAL);
+  /* The store never loses power, but the writeback frees the memory of its undo records. */
   while (!failed && sent == sizeof answer &&
-         recv(control, &question, sizeof question, 0) == sizeof question) {
+         volume_await_command(&store->mounts[0].mount, control, &question, sizeof question) ==
+             sizeof question) {
     answer = answer_to(store, &question);
     sent = send(control, &answer, sizeof answer, MSG_NOSIGNAL);
   }

@@ -3,11 +3,10 @@
  * A read from the start of a directory takes a snapshot of it, so the listing stays consistent to its end. A
  * mount with a `late_ns` fault reuses its last snapshot for that long. */
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "nemesis/disk/tree_errors.h"
 #include "nemesis/share/share_internal.h"
 
 struct listed_name {
@@ -42,9 +41,8 @@ static int take(struct volume *volume, const struct disk_inode *directory, struc
   struct listing *listing = xcalloc(1, sizeof *listing);
   *listing = (struct listing){.holders = 1, .directory = directory->number, .taken_ns = time_monotonic_ns()};
   pthread_mutex_lock(&volume->names.mutex); /* Exclude concurrent renames. */
-  const int fd = openat(directory->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  DIR *stream = fd < 0 ? NULL : fdopendir(fd);
-  const int status = stream ? 0 : -errno;
+  DIR *stream = directory_open_at(directory->fd, ".");
+  const int status = stream ? 0 : tree_error("list a directory");
   for (const struct dirent *entry; stream && (entry = readdir(stream));) {
     ARRAY_MAKE_ROOM(listing->names, listing->count, listing->capacity);
     listing->names[listing->count++] =

@@ -1,5 +1,5 @@
-/* requests.c: the FUSE handlers that a shared store needs in addition to those of a disk. The kernel reports
- * opens and closes, and reads and writes bypass its page cache. */
+/* requests.c: the FUSE handlers that a shared store needs in addition to those of a disk. Reads and writes
+ * bypass the kernel's page cache. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -8,10 +8,6 @@
 
 static struct share_mount *share_mount_of(fuse_req_t request) {
   return CONTAINER_OF(mount_of(request), struct share_mount, mount);
-}
-
-static struct inodes *inodes_of(fuse_req_t request) {
-  return &mount_of(request)->volume->inodes;
 }
 
 /* ---- Files ---- */
@@ -23,31 +19,25 @@ static void describe_open(struct fuse_file_info *file) {
   file->noflush = 1;
 }
 
-static void open_file(fuse_req_t request, fuse_ino_t number, struct fuse_file_info *file) {
-  const int status = inodes_use(inodes_of(request), inode_of(request, number));
+static void open_file(fuse_req_t request, fuse_ino_t, struct fuse_file_info *file) {
   describe_open(file);
-  if (status != 0)
-    fuse_reply_err(request, -status);
-  else if (fuse_reply_open(request, file) != 0)
-    /* The request was interrupted, so the file will not be released. */
-    inodes_leave(inodes_of(request), inode_of(request, number));
+  fuse_reply_open(request, file);
 }
 
-static void close_file(fuse_req_t request, fuse_ino_t number, struct fuse_file_info *file) {
-  (void)file;
-  inodes_leave(inodes_of(request), inode_of(request, number));
-  fuse_reply_err(request, 0);
+static int empty_file(fuse_req_t request, struct disk_inode *inode) {
+  return inode->directory ? -EISDIR : file_resize(&inode_of(request, (uintptr_t)inode)->file, 0);
 }
 
 /* Works like open(O_CREAT), even if another mount creates the same name concurrently. */
-static int open_or_make(struct volume_mount *mount, struct disk_inode *parent, const char *name, mode_t mode,
+static int open_or_make(fuse_req_t request, struct disk_inode *parent, const char *name, mode_t mode,
                         int flags, struct disk_inode **inode) {
+  struct volume_mount *mount = mount_of(request);
   struct names *names = &mount->volume->names;
   int status = -EEXIST;
   for (int tries = 0; tries < 100 && status == -EEXIST; tries++) {
     status = (flags & O_EXCL) != 0 ? -ENOENT : names_look_up(names, parent, name, inode);
     if (status == 0 && (flags & O_TRUNC) != 0)
-      status = (*inode)->directory ? -EISDIR : file_resize(&(*inode)->file, 0);
+      status = empty_file(request, *inode);
     if (status != -ENOENT)
       return status;
     status = -switch_grow(mount, CALL_CREATE, parent, name);
@@ -63,17 +53,15 @@ static void create(fuse_req_t request, fuse_ino_t parent, const char *name, mode
                    struct fuse_file_info *file) {
   struct disk_inode *directory = inode_of(request, parent), *inode = NULL;
   struct fuse_entry_param entry;
-  int status = open_or_make(mount_of(request), directory, name, mode, file->flags, &inode);
+  int status = open_or_make(request, directory, name, mode, file->flags, &inode);
   listings_forget(share_mount_of(request), directory);
-  if (status == 0)
-    status = inodes_use(inodes_of(request), inode);
   if (status == 0)
     status = volume_entry(mount_of(request), 0, inode, &entry);
   describe_open(file);
   if (status != 0)
     fuse_reply_err(request, -status);
-  else if (fuse_reply_create(request, &entry, file) != 0)
-    inodes_leave(inodes_of(request), inode);
+  else
+    fuse_reply_create(request, &entry, file);
 }
 
 /* -- Names: a mount sees its own directory changes at once ----------------------------------------------- */
@@ -83,22 +71,9 @@ static void make_directory(fuse_req_t request, fuse_ino_t parent, const char *na
   volume_requests.mkdir(request, parent, name, mode);
 }
 
-/* Keeps the inode open until inodes_leave(). On failure, replies with the error and returns false. */
-static bool keep(fuse_req_t request, struct disk_inode *inode) {
-  const int status = inodes_use(inodes_of(request), inode);
-  if (status != 0)
-    fuse_reply_err(request, -status);
-  return status == 0;
-}
-
 static void link_to(fuse_req_t request, fuse_ino_t number, fuse_ino_t parent, const char *name) {
-  struct inodes *inodes = inodes_of(request);
-  struct disk_inode *inode = inode_of(request, number);
-  if (!keep(request, inode))
-    return;
   listings_forget(share_mount_of(request), inode_of(request, parent));
   volume_requests.link(request, number, parent, name);
-  inodes_leave(inodes, inode);
 }
 
 static void remove_name(fuse_req_t request, fuse_ino_t parent, const char *name) {
@@ -111,16 +86,6 @@ static void move(fuse_req_t request, fuse_ino_t parent, const char *name, fuse_i
   listings_forget(share_mount_of(request), inode_of(request, parent));
   listings_forget(share_mount_of(request), inode_of(request, to_parent));
   volume_requests.rename(request, parent, name, to_parent, to_name, flags);
-}
-
-static void set_attributes(fuse_req_t request, fuse_ino_t number, struct stat *wanted, int which,
-                           struct fuse_file_info *file) {
-  struct inodes *inodes = inodes_of(request);
-  struct disk_inode *inode = inode_of(request, number);
-  if (!keep(request, inode))
-    return;
-  volume_requests.setattr(request, number, wanted, which, file);
-  inodes_leave(inodes, inode);
 }
 
 /* ---- Listings ---- */
@@ -160,14 +125,12 @@ static void list(fuse_req_t request, fuse_ino_t number, size_t size, off_t from,
 struct fuse_lowlevel_ops share_requests(void) {
   struct fuse_lowlevel_ops requests = volume_requests;
   requests.open = open_file;
-  requests.release = close_file;
   requests.create = create;
   requests.mkdir = make_directory;
   requests.link = link_to;
   requests.unlink = remove_name;
   requests.rmdir = remove_name;
   requests.rename = move;
-  requests.setattr = set_attributes;
   requests.opendir = open_directory;
   requests.releasedir = close_directory;
   requests.readdir = list;

@@ -48,7 +48,7 @@ int share_open(const char *tree, const char *hidden, const char *const *places, 
 void share_close(struct share *share) {
   if (!share)
     return;
-  fuse_helper_stop(&share->helper);
+  fuse_helper_close(&share->helper);
   for (size_t i = 0; i < share->places.count; i++) {
     umount2(share->places.places[i], MNT_DETACH);
     free(share->places.places[i]);
@@ -76,4 +76,8 @@ int share_inspect(struct share *share, size_t mount, struct disk_counters *count
   *counters = answer.counters;
   *stale_until_ns = answer.stale_until_ns;
   return status;
+}
+
+int share_check(struct share *share, struct error *error) {
+  return fuse_helper_check(&share->helper, error);
 }

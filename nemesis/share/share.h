@@ -35,5 +35,7 @@ int share_set(struct share *share, size_t mount, const struct disk_fault *fault,
  * metadata expires. */
 int share_inspect(struct share *share, size_t mount, struct disk_counters *counters, int64_t *stale_until_ns,
                   struct error *error);
+/* Like disk_check(). */
+int share_check(struct share *share, struct error *error);
 
 #endif

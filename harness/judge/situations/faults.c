@@ -302,7 +302,7 @@ void count_torn_writes(struct census *census) {
     census_add(census, (struct situation_row){tears.writes, 1},
                "no power loss kept only a part of a write; try %s",
                tears.chances == 0 && census->settings->schedule
-                   ? "`keeps` 1 or 2 in the schedule"
+                   ? "`keeps` 1 or 3 in the schedule"
                    : "more power losses or clients, because a write within one 512-byte sector cannot tear");
 }
 

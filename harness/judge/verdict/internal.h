@@ -14,6 +14,7 @@ judge_function judge_data, judge_replicas, judge_ids, judge_membership, judge_le
 judge_function judge_mounts, judge_file_workload; /* mounts.c and files.c */
 judge_function judge_client_exits;                /* client_exits.c */
 judge_function judge_cold_locks;                  /* locks.c */
+judge_function judge_disk_limits;                 /* disk_limits.c */
 judge_function judge_volumes;                     /* images.c */
 /* members.c: these use only `evidence->result` and the policy for crashes, so they also convert released
  * results. */

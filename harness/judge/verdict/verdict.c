@@ -96,7 +96,7 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
   for (size_t i = 0; i < evidence->timeline->fault_count; i++) {
     const struct timeline_fault *fault = &evidence->timeline->faults[i];
     scattered +=
-        fault->writes_torn > 0 && document_number(json_object_get(fault->event, "numbers"), "keeps", 0) > 1;
+        fault->writes_torn > 0 && document_number(json_object_get(fault->event, "numbers"), "keeps", 0) == 2;
   }
   if (requested_count_installed(evidence->timeline, "all") >
       0) /* Otherwise the situation "fault" has the cause. */
@@ -110,10 +110,10 @@ static bool judge_coverage(const struct run_evidence *evidence, struct judgement
     add_caveat(judgement, "low disk space",
                "The test machine had only %s free; to rule that out as the cause, use a larger --store.",
                size_text(space, size));
-  if (has_violation && scattered > 0)
+  if (has_violation && scattered > 0 && !evidence->settings->cluster.system->posix_names)
     add_caveat(
         judgement, "scattered sectors",
-        "A power loss kept random sectors of a write, which ext4 hardly does in an append; to rule that out, replay the schedule with `keeps` 1.");
+        "A power loss kept random sectors of a write, which ext4 hardly does in an append; to rule that out, replay the schedule with `keeps` 3.");
   struct entry *entry =
       left_out->count > 0 ? add_caveat(judgement, "left out", "Left out of the load: ") : NULL;
   for (size_t i = 0; entry && i < left_out->count; i++)
@@ -162,6 +162,7 @@ static const struct row {
     {CHECK_SITUATIONS, judge_cold_locks},
     {CHECK_HISTORY, judge_warnings},
     {CHECK_HISTORY, judge_codes},
+    {CHECK_SITUATIONS, judge_disk_limits},
     {CHECK_HISTORY, judge_pass},
 };
 

@@ -232,6 +232,7 @@ static void on_nemesis_line(struct child *child, const char *text) {
     handle_replicas(runner);
   else if (strcmp(kind, "error") == 0)
     runner_fail(runner, "nemesis: %s", document_string(event, "message", text));
+  runner->plan->outcome->out_of_space |= document_boolean(event, "out_of_space", false);
   json_decref(event);
   runner_advance(runner);
 }

@@ -20,6 +20,10 @@ expect 0 'warning: sync\(2\) and syncfs\(2\) make nothing durable' \
   run_without_seccomp --time 2s --schedule "$suite/schedules/power-loss.json"
 [[ $(warning) == 'sync(2)'*'cannot install a seccomp filter'* ]] || fail "result.json lacks the warning: $(warning)"
 
+# Assay cannot tell a node that never syncs from one that relies on those calls.
+BUG=no-sync expect 2 'Unknown, because sync.*Lost data' run_without_seccomp --time 2s --schedule "$suite/schedules/power-loss.json"
+expect 1 'Lost data' "$assay" judge "$store/latest" --allow unseen-sync
+
 expect 0 '' run_without_seccomp --time 1s --nemesis none
 [ "$(warning)" = null ] || fail "a run on ordinary disks has a warning: $(warning)"
 

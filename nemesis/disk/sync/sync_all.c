@@ -2,48 +2,52 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "nemesis/disk/control.h"
 #include "nemesis/disk/volume.h"
-
-struct pinned_files {
-  struct disk_inode **items;
-  size_t count, capacity;
-};
-
-static void pin_if_dirty(void *context, struct disk_inode *inode) {
-  struct pinned_files *files = context;
-  if (inode->directory || file_is_clean(&inode->file))
-    return;
-  inode->pins++; /* The table is locked. */
-  ARRAY_MAKE_ROOM(files->items, files->count, files->capacity);
-  files->items[files->count++] = inode;
-}
 
 /* A failure is counted before data is marked as lost, so that no concurrent sync can miss both. */
 int volume_sync_all(struct volume_mount *mount) {
   struct volume *volume = mount->volume;
   volume->unfinished_syncs++;
-  bool failed = switch_sync(mount, volume->root) != 0;
+  const bool failed = switch_sync(mount, volume->inodes.root) != 0;
   if (failed && switch_is_off(mount))
     return -ESHUTDOWN;
   if (failed)
     volume->failed_syncs++;
-  struct pinned_files files = {0};
-  inodes_visit(&volume->inodes, pin_if_dirty, &files);
-  for (size_t i = 0; i < files.count; i++) {
-    struct volume_file *file = &files.items[i]->file;
-    uint64_t synced = 0;
-    if (!failed && file_sync(file, WHOLE_FILE, &synced) != 0) {
-      failed = true;
-      volume->failed_syncs++;
-    }
+  struct inode_list files = inodes_select(&volume->inodes, file_may_be_dirty);
+  for (size_t i = 0; i < files.count; i++)
     if (failed)
-      file_doom(file, WHOLE_FILE, EIO);
-    mount->tally.bytes_synced += synced;
-    inodes_unpin(&volume->inodes, files.items[i]);
-  }
-  free((void *)files.items);
+      file_doom(&files.items[i]->file, WHOLE_FILE, EIO);
+    else
+      mount->tally.bytes_synced += file_write_back(&files.items[i]->file);
+  inodes_release(&volume->inodes, &files);
   if (!failed)
     names_commit(&volume->names);
   volume->unfinished_syncs--;
   return volume->failed_syncs;
+}
+
+static bool is_mappable(const struct volume_file *file) {
+  return file->mappable_opens > 0;
+}
+
+static int by_number(const void *left, const void *right) {
+  const struct disk_inode *const *a = left, *const *b = right;
+  return COMPARE((*a)->number, (*b)->number);
+}
+
+void volume_list_mappable(struct volume *volume, struct mappable_files *files) {
+  assert(files->size == 0);
+  struct inode_list all = inodes_select(&volume->inodes, is_mappable);
+  if (all.count > 0)
+    qsort((void *)all.items, all.count, sizeof *all.items, by_number);
+  size_t next = COUNT_WHILE(i, all.count, all.items[i]->number <= files->last_number);
+  for (; next < all.count && files->size + PATH_MAX <= sizeof files->paths; next++) {
+    char buffer[PATH_MAX];
+    const char *path = inode_path(&volume->inodes, all.items[next], buffer);
+    files->last_number = all.items[next]->number;
+    if (path)
+      files->size = (size_t)(stpcpy(files->paths + files->size, path + 1) + 1 - files->paths);
+  }
+  inodes_release(&volume->inodes, &all);
 }

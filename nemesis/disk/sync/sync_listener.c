@@ -7,7 +7,6 @@
  * receives the calls of each filter, and one thread executes each call. */
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -30,7 +29,6 @@ struct reported_failures {
 };
 
 struct sync_listener {
-  const char *data;
   int root; /* The root directory of the mount. */
   dev_t device;
   pthread_mutex_t mutex;      /* Protects `reported`, and changes of `reported_to_any`. */
@@ -45,30 +43,23 @@ struct sync_job {
   struct seccomp_notif call;
 };
 
-/* The owner reports the exit at the next power loss, so that it cannot appear as data loss of the node. */
-__attribute__((noreturn)) static void give_up(const char *action) {
-  log_error("cannot %s: %s", action, strerror(errno));
-  _exit(1);
-}
-
 /* ---- Syncing the disk ---- */
 
 /* Sends the dirty pages of shared mappings to the disk. Returns 0 or the errno of a failed write. On FUSE,
  * syncfs() starts these writes but may not wait for them, whereas close() waits for those of its file. */
 static int flush_mappings(const struct sync_listener *listener) {
   int number = syncfs(listener->root) == 0 ? 0 : errno;
-  FTS *tree = fts_open((char *[]){(char *)listener->data, NULL},
-                       FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR | FTS_XDEV, NULL);
-  if (!tree)
-    give_up("list the files of the disk");
-  for (const FTSENT *entry; (entry = fts_read(tree));) {
-    if (entry->fts_info != FTS_F)
-      continue;
-    const int fd = open(entry->fts_path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
-    if (fd >= 0 && close(fd) != 0)
-      number = errno;
+  struct mappable_files files = {0};
+  /* The list fails only if the disk is gone, which DISK_SYNC_ALL then shows. */
+  while (ioctl(listener->root, DISK_LIST_MAPPABLE, &files) == 0 && files.size > 0) {
+    for (const char *path = files.paths; path < files.paths + files.size; path += strlen(path) + 1) {
+      const int fd = openat(listener->root, path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+      if (fd < 0 && (errno == EMFILE || errno == ENFILE))
+        fuse_helper_give_up("open a file");
+      if (fd >= 0 && close(fd) != 0)
+        number = errno;
+    }
   }
-  fts_close(tree);
   /* Collect the errors of the completed writes, or the next call would report them again. */
   return syncfs(listener->root) == 0 ? number : errno;
 }
@@ -135,7 +126,7 @@ static bool execute(const struct sync_job *job, struct seccomp_notif_resp *respo
   const int write_error = flush_mappings(job->listener);
   const int failures = ioctl(job->listener->root, DISK_SYNC_ALL);
   if (failures < 0 && errno != ESHUTDOWN && errno != ENOTCONN && errno != ECONNABORTED)
-    give_up("sync the disk");
+    fuse_helper_give_up("sync the disk");
   if (failures >= 0 && is_syncfs)
     response->error = report_failure(job, reported_before, failures) ? -EIO : -write_error;
   return failures >= 0;
@@ -147,7 +138,7 @@ static void start_job(void *(*run)(void *job), struct sync_job job) {
   *copy = job;
   errno = pthread_create(&thread, NULL, run, copy);
   if (errno != 0)
-    give_up("start a thread");
+    fuse_helper_give_up("start a thread");
   pthread_detach(thread);
 }
 
@@ -163,7 +154,7 @@ static void *serve_call(void *argument) {
   /* ENOENT means that the caller no longer waits. */
   if (execute(job, &response) && ioctl(job->filter, SECCOMP_IOCTL_NOTIF_SEND, &response) != 0 &&
       errno != ENOENT)
-    give_up("respond to a sync");
+    fuse_helper_give_up("respond to a sync");
   return end_job(job);
 }
 
@@ -180,18 +171,18 @@ static void *serve_filter(void *argument) {
   for (;;) {
     struct sync_job next = {.listener = job->listener};
     if (TEMP_FAILURE_RETRY(ioctl(job->filter, SECCOMP_IOCTL_NOTIF_RECV, &next.call)) != 0 && errno != ENOENT)
-      give_up("receive a sync");
+      fuse_helper_give_up("receive a sync");
     if (!has_processes(job->filter))
       return end_job(job);
     next.filter = dup(job->filter);
     if (next.filter < 0)
-      give_up("duplicate a descriptor");
+      fuse_helper_give_up("duplicate a descriptor");
     start_job(serve_call, next);
   }
 }
 
 void sync_listener_run(int control, const char *data) {
-  struct sync_listener listener = {.data = data, .mutex = PTHREAD_MUTEX_INITIALIZER};
+  struct sync_listener listener = {.mutex = PTHREAD_MUTEX_INITIALIZER};
   struct fuse_helper_answer answer = {.what = "open the data directory"};
   struct stat info = {0};
   listener.root = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -150,7 +150,7 @@ DISK_TEST(disk_faults, one_call_fails_on_one_kind_of_file) {
   set_fault(disk, &fault);
   CHECK(pwrite(other, "abc", 3, 0) == 3, "%s", strerror(errno));
   CHECK(unlink(on_disk("logs/log-1")) != 0 && errno == EDQUOT, "the file was removed");
-  CHECK(pwrite(other, "abc", 3, 3) < 0 && errno == EDQUOT, "the write succeeded");
+  CHECK(pwrite(other, "a", 1, 3) < 0 && errno == EDQUOT, "the write succeeded");
   CHECK(file_replace(on_disk("new"), "abc", 3, NULL) == ERR_NO_SPACE,
         "an exhausted quota must be ERR_NO_SPACE");
   set_fault(disk, NULL);

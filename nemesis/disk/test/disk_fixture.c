@@ -5,6 +5,7 @@
 #include <sched.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
@@ -72,6 +73,10 @@ void disk_unmake(struct disk *disk) {
 
 const char *disk_mount_point(void) {
   return mount_point;
+}
+
+void limit_descriptors(unsigned count) {
+  CHECK(setrlimit(RLIMIT_NOFILE, &(struct rlimit){count, count}) == 0, "%s", strerror(errno));
 }
 
 int must_open(const char *path, int flags) {

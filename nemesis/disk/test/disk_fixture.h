@@ -18,6 +18,9 @@ struct disk *disk_make_with(enum disk_names names);
 void disk_unmake(struct disk *disk);
 const char *disk_mount_point(void);
 
+/* Lowers the limit of this process, and of the disks that it creates. */
+void limit_descriptors(unsigned count);
+
 int must_open(const char *path, int flags);
 /* Returns the path of a name on the disk, in a static buffer. */
 const char *on_disk(const char *name);

@@ -122,6 +122,28 @@ SYNC_TEST(a_raw_system_call_syncs_mapped_pages) {
   free(content);
 }
 
+/* The names are long, so that the listener gets them in several parts. */
+SYNC_TEST(a_sync_finds_every_mapping_even_of_a_closed_descriptor) {
+  char *maps[100], name[201];
+  intercept(disk);
+  for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
+    snprintf(name, sizeof name, "%0200zu", i);
+    const int fd = must_open(on_disk(name), O_CREAT | O_RDWR);
+    CHECK(ftruncate(fd, 1) == 0, "%s", strerror(errno));
+    maps[i] = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    CHECK(maps[i] != MAP_FAILED && close(fd) == 0, "%s", strerror(errno));
+    *maps[i] = 'x';
+  }
+  CHECK(syscall(SYS_sync) == 0, "%s", strerror(errno));
+  for (size_t i = 0; i < ARRAY_SIZE(maps); i++)
+    munmap(maps[i], 1);
+  lose_all(disk);
+  for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
+    snprintf(name, sizeof name, "%0200zu", i);
+    expect_content(name, "x");
+  }
+}
+
 SYNC_TEST(a_failure_loses_data_and_is_reported_once_on_each_descriptor) {
   write_content("f", "old", false);
   const int file = must_open(on_disk("f"), O_RDWR), root = must_open(on_disk(""), O_RDONLY);

@@ -236,6 +236,8 @@ static int random_play(void *context) {
   static void (*const acts[])(struct play * play) = {
       make_something,  make_something,  link_something,   remove_something, move_something, write_something,
       write_something, write_something, resize_something, sync_something,   sync_something};
+  /* The disk then keeps few files open, and must find the others by their names. */
+  limit_descriptors(24);
   for (uint64_t seed = 1; seed <= *(const uint64_t *)context; seed++) {
     struct play play = {.disk = disk_make(), .oracle = oracle_new()};
     random_seed(&play.random, seed);

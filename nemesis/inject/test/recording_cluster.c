@@ -188,8 +188,10 @@ int cluster_set_store(struct cluster *cluster UNUSED, size_t node, const struct 
 
 int cluster_lose_power(struct cluster *cluster UNUSED, const bool *nodes, const struct disk_loss *loss,
                        struct error *error UNUSED) {
-  static const char *const kept[] = {
-      [KEEPS_NOTHING] = "nothing", [KEEPS_PREFIX] = "a prefix", [KEEPS_SUBSET] = "a subset"};
+  static const char *const kept[] = {[KEEPS_NOTHING] = "nothing",
+                                     [KEEPS_PREFIX] = "a prefix",
+                                     [KEEPS_SUBSET] = "a subset",
+                                     [KEEPS_GAPLESS_SUBSET] = "a gapless subset"};
   change_many("power off", nodes, NODE_STOPPED);
   return record("keep %s; draw %d", kept[loss->keeps], (int)loss->draw);
 }

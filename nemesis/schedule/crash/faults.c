@@ -35,7 +35,7 @@ static int aim_deposed(const struct aiming *aiming) {
 #define POWER(name, summary, bases)                                                                          \
   POINT("-power-" name, "cut power to " summary, "disk-power-loss-" bases), .kind = FAULT_POINT_POWER_LOSS
 /* clang-format off */
-#define LOSS {"keeps", DRAW_WHOLE, 0, 2, 1}, {"draw", DRAW_SEED}
+#define LOSS {"keeps", DRAW_KEEPS}, {"draw", DRAW_SEED}
 #define DOWNTIME {"lag_ms", DRAW_EITHER, 0, 2000, 0.25}
 #define LAG {"lag_ms", DRAW_WHOLE, 1, 3, 1000}
 /* clang-format on */

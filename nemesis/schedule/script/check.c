@@ -32,7 +32,7 @@ static const struct parameter {
     {"share_percent", 0, 99},
     {"spare_kib", 0, 1e9},
     {"spare_descriptors", 0, 1e9, true},
-    {"keeps", 0, 2, true},
+    {"keeps", 0, 3, true},
     {"errno", 1, 133, true},
     {"draw", 0, 9e15, true},
     {"for_all", 0, 1, true},

@@ -494,10 +494,46 @@ Test(verdict, a_violation_after_scattered_sectors_says_how_to_rule_them_out) {
   struct fixture *fixture = fixture_new();
   json_t *event = json_pack("{s:{s:i}}", "numbers", "keeps", 2);
   plant(fixture, CHECK_LIVENESS);
+  struct system_description journal = *system_own();
+  journal.posix_names = false;
+  fixture->settings.cluster.system = &journal;
   fixture->faults[1].event = event;
   fixture->faults[1].writes_torn = 1;
-  expect(fixture, "invalid", EXIT_INVALID, "with `keeps` 1");
+  expect(fixture, "invalid", EXIT_INVALID, "with `keeps` 3");
   json_decref(event);
+}
+
+/* A run whose history is wrong at `wrong_ns`, with a notice about its disks and a fault at 3 ns. */
+static struct fixture *fixture_with_disk_limit(const char *member, const char *fault, int64_t wrong_ns) {
+  static json_t *notices;
+  struct fixture *fixture = fixture_new();
+  json_decref(notices);
+  fixture->timeline.notices = notices = json_pack("[{s:s, s:s}]", "event", "notice", member, "fallocate");
+  snprintf(fixture->faults[1].name, sizeof fixture->faults[1].name, "%s", fault);
+  snprintf(fixture->faults[1].family, sizeof fixture->faults[1].family, "%.4s", fault);
+  const struct arguments call = {.kind = OPERATION_CALL, .function = text_of("read")};
+  const size_t at = history_invoke(fixture->history, 0, 0, &call, 1);
+  history_complete(fixture->history, at, OUTCOME_OK, &(struct answer){.value = text_of("1")}, wrong_ns);
+  fixture->check.counterexample = fixture->history;
+  fixture->check.verdict = VERDICT_INVALID;
+  return fixture;
+}
+
+Test(verdict, a_violation_that_a_limit_of_the_disk_may_explain_is_a_gap) {
+  static const char *const limits[][2] = {{"disk_warning", "unseen-sync"},
+                                          {"lacking_call", "unsupported-call"}};
+  for (size_t i = 0; i < ARRAY_SIZE(limits); i++) {
+    const char *member = limits[i][0], *code = limits[i][1];
+    expect(fixture_with_disk_limit(member, "disk-power-loss-all", 9), "unknown", EXIT_UNKNOWN, code);
+    expect(fixture_with_disk_limit(member, "disk-power-loss-all", 2), "invalid", EXIT_INVALID, code);
+    expect(fixture_with_disk_limit(member, "kill-one", 9), "invalid", EXIT_INVALID, code);
+    struct fixture *fixture = fixture_with_disk_limit(member, "disk-power-loss-all", 9);
+    fixture->settings.strict = (struct strictness){false, {{code}, 1}};
+    expect(fixture, "invalid", EXIT_INVALID, "Not linearizable");
+    fixture = fixture_with_disk_limit(member, "disk-power-loss-all", 9);
+    fixture->check = (struct check_result){.verdict = VERDICT_VALID, .method = "search"};
+    expect(fixture, "valid", EXIT_VALID, code);
+  }
 }
 
 static struct fixture *fixture_with_gap(const char *allowed) {

@@ -82,6 +82,8 @@ class Disk(ClusterTest):
         for fault, numbers, number in (("disk-error-write", {"chance": 1}, EIO), ("disk-full-one", {"for_all": 1}, ENOSPC)):
             fd = self.file("f", OLD * 2)
             with self.fault(fault, **numbers):
+                if number == ENOSPC:
+                    self.assertEqual(self.node.pwrite(fd, OLD * 2, 0), PAGE)  # A full disk first makes one short write.
                 for data, offset in ((b"not cached", 9), (b"cached", 9), (NEW + b"more", 0)):
                     self.assert_fails(number, "put", fd, data, offset)
                     wait_for(lambda: self.node.pread(fd, 2 * PAGE, 0) == OLD * 2)  # A busy machine drops the pages late.

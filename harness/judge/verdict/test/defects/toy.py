@@ -81,7 +81,10 @@ class Server:
             return {"type": "fail", "error": "mismatch"}
         value = value[1] if request["f"] == "cas" else value
         if BUG != "unlogged-deletes" or request["f"] != "delete":
-            self.journal.write(json.dumps([key, value]).encode() + b"\n")
+            record, size = json.dumps([key, value]).encode() + b"\n", self.journal.seek(0, os.SEEK_END)
+            if self.journal.write(record) < len(record):
+                self.journal.truncate(size)
+                raise OSError("the disk is full")
             os.fsync(self.journal.fileno())
         self.data[key] = value
         return {"type": "ok"}
