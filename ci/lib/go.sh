@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs Go for ci/search-benchmark and ci/tidy. The caller sets $go_config to a directory that with_go_settings may create.
+# Runs Go for ci/search-benchmark, ci/tidy and tests. The caller sets $go_config to a directory that with_go_settings may create.
 raftkv=harness/campaign/search/test/raftkv
 
 # Runs `go` or `gofmt` without cgo, telemetry or downloads of other toolchains. Only a file in the configuration directory turns
