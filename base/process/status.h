@@ -6,7 +6,5 @@
 
 /* Returns a number from /proc/PID/status, such as "PPid", or -1 if it has none or the process is gone. */
 long process_status_number(pid_t pid, const char *name);
-/* Returns true if a thread of the process is running, ready to run, or waiting for I/O. */
-bool process_is_working(pid_t pid);
 
 #endif

@@ -31,8 +31,8 @@ static void report_failure(struct disk_watch *watch) {
     return;
   watch->has_failed = true;
   watch->emit(watch->context,
-              json_pack("{s:s, s:o, s:b}", "event", "error", "message", document_text(error.message),
-                        "out_of_space", error.code == ERR_NO_SPACE));
+              json_pack("{s:s, s:o, s:b, s:b}", "event", "error", "message", document_text(error.message),
+                        "disk_failure", true, "out_of_space", error.code == ERR_NO_SPACE));
   cluster_kill_all(watch->cluster);
 }
 

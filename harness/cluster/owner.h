@@ -18,7 +18,8 @@
  *   {"event": "worker", "worker", "state": "died", "reason"}
  *   {"event": "healed", "ok", "message"}        result of owner_heal()
  *   {"event": "replicas", "comparable", "equal", "nodes"}     result of owner_compare()
- *   {"event": "error", "message", "out_of_space"}    the harness has failed
+ *   {"event": "error", "message"}               the harness has failed
+ *   {"event": "error", "message", "disk_failure", "out_of_space"}   see cluster_check_disks()
  *   {"event": "ended"}                          everything has stopped
  *
  * Without the trait `reports_status`, "role" has no "term" but may have "groups" (claims.h), and the

@@ -11,15 +11,15 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/process/reap.h"
 #include "base/process/spawn.h"
-#include "base/process/status.h"
 
 #define POLL_MS 100
-/* A helper is hung if this many polls in a row find all its threads asleep or stopped. */
-#define IDLE_POLLS_MAX 50
+/* A suspended job resumes its processes one after another, so a helper may be stopped for a moment. */
+#define STOPPED_POLLS_MAX 50
 /* An owner that is itself waiting for the mount continues only when the helper exits. */
 #define GIVE_UP_WAIT_S 5
 
@@ -118,12 +118,18 @@ static int lose_contact(struct fuse_helper *helper, struct error *error, enum er
   return failure_of(helper, error);
 }
 
-/* The work of a power loss grows with the node's data, so no fixed time can limit it. */
+static bool is_stopped(const struct fuse_helper *helper) {
+  siginfo_t state = {0};
+  return waitid(P_PID, (id_t)helper->pid, &state, WSTOPPED | WNOHANG | WNOWAIT) == 0 && state.si_pid != 0;
+}
+
+/* The work of a power loss grows with the node's data, and the file system under the store may be slow, so no
+ * fixed time can limit it. */
 static int await_answer(struct fuse_helper *helper, void *answer, size_t size, struct error *error) {
   struct pollfd polls = {.fd = helper->control, .events = POLLIN};
-  for (int idle_polls = 0; poll(&polls, 1, POLL_MS) <= 0;) {
-    idle_polls = process_is_working(helper->pid) ? 0 : idle_polls + 1;
-    if (read_report(helper) || idle_polls == IDLE_POLLS_MAX)
+  for (int stopped_polls = 0; poll(&polls, 1, POLL_MS) <= 0;) {
+    stopped_polls = is_stopped(helper) ? stopped_polls + 1 : 0;
+    if (read_report(helper) || stopped_polls == STOPPED_POLLS_MAX)
       return lose_contact(helper, error, ERR_TIMEOUT, "is not responding");
   }
   if (recv(helper->control, answer, size, MSG_DONTWAIT) != (ssize_t)size)

@@ -32,8 +32,8 @@ struct fuse_helper_answer {
  * descriptors except `control` and standard error are closed. On failure no process is left running. */
 int fuse_helper_start(struct fuse_helper *helper, void (*run)(int control, const void *context),
                       const void *context, void *answer, size_t size, struct error *error);
-/* Sends a request and waits for the response as long as the helper works. Returns ERR_TIMEOUT after it has
- * been idle for a few seconds. */
+/* Sends a request and waits for the response, however long that takes. Returns ERR_TIMEOUT if a signal has
+ * stopped the helper for a few seconds. */
 int fuse_helper_call(struct fuse_helper *helper, const void *question, size_t question_size, void *answer,
                      size_t answer_size, struct error *error);
 /* Returns an error if the helper has given up, has exited by itself, or has failed a request. */

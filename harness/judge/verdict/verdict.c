@@ -195,12 +195,12 @@ static void add_vanished(const json_t *recorded, struct judgement *judgement) {
 }
 
 /* A failure of the harness can itself crash a node or cut the final read short. So can missing evidence seem
- * to. Only what the clients saw remains certain, unless the disk was full, which a correct system may rule
- * out. */
+ * to. Only what the clients saw remains certain, unless a disk was full or has failed, which a correct system
+ * may rule out. */
 static void withdraw_doubtful(const struct run_evidence *evidence, struct judgement *judgement) {
-  const bool has_proof =
-      !evidence->outcome->out_of_space && (judgement_find(judgement, CHECK_HISTORY, IS_VIOLATED) ||
-                                           judgement_find(judgement, CHECK_PROBE, IS_VIOLATED));
+  const bool had_sound_disks = !evidence->outcome->out_of_space && !evidence->timeline->had_disk_failure;
+  const bool has_proof = had_sound_disks && (judgement_find(judgement, CHECK_HISTORY, IS_VIOLATED) ||
+                                             judgement_find(judgement, CHECK_PROBE, IS_VIOLATED));
   FOR_EACH_ENTRY (entry, judgement)
     if (entry->status == IS_VIOLATED &&
         !(has_proof &&

@@ -299,6 +299,8 @@ static void take(struct timeline *timeline, json_t *event) {
     take_replicas(timeline, event);
   else if (strcmp(kind, "notice") == 0)
     collect(&timeline->notices, event);
+  else if (strcmp(kind, "error") == 0)
+    timeline->had_disk_failure |= document_boolean(event, "disk_failure", false);
   else if (strcmp(kind, "client-exit") == 0)
     collect(&timeline->client_exits, event);
   else if (strcmp(kind, "cold-lock") == 0)

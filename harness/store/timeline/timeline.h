@@ -154,8 +154,9 @@ struct timeline {
   /* The longest period from the loss of a primary until the next one was observed. If none followed, the
    * period ends at `drained_ns`. */
   int64_t longest_without_primary_ns;
-  bool had_overtime;  /* The load went on after --time */
-  bool awaited_write; /* No fault began, because no write succeeded in time */
+  bool had_overtime;     /* The load went on after --time */
+  bool had_disk_failure; /* A simulated disk has failed, which no fault intended. */
+  bool awaited_write;    /* No fault began, because no write succeeded in time */
 };
 
 /* Returns true if the fault counts as survived. */

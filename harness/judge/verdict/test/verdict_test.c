@@ -536,6 +536,14 @@ Test(verdict, a_violation_that_a_limit_of_the_disk_may_explain_is_a_gap) {
   }
 }
 
+Test(verdict, a_simulated_disk_that_has_failed_leaves_no_verdict) {
+  struct fixture *fixture = fixture_new();
+  fixture->check.verdict = VERDICT_INVALID;
+  fixture->evidence.error = "the disk of node n1 has exited";
+  fixture->timeline.had_disk_failure = true;
+  expect(fixture, "none", EXIT_HARNESS, "has exited");
+}
+
 static struct fixture *fixture_with_gap(const char *allowed) {
   struct fixture *fixture = fixture_new();
   fixture->settings.strict = (struct strictness){false, {{allowed}, allowed != NULL}};
