@@ -183,11 +183,20 @@ static bool may_allocate(const struct volume_file *file, uint64_t offset, uint64
   return false;
 }
 
-static void note_written(struct volume_file *file, uint64_t offset, uint64_t size) {
+/* A mapped page or a direct write is padded to whole blocks, so the zeros at its end are room for the next
+ * append. Returns the size without them. */
+static size_t unpadded_size(const unsigned char *data, size_t size) {
+  size_t end = size;
+  while (end > 0 && size - end < (size_t)getpagesize() && data[end - 1] == 0)
+    end--;
+  return end;
+}
+
+static void note_written(struct volume_file *file, uint64_t offset, uint64_t size, uint64_t data_size) {
   if (offset - offset % ALLOCATION_SIZE <= file->written_end && offset + size > file->written_end)
     file->written_end = offset + size;
   file->size = greatest(file->size, offset + size);
-  file->data_end = greatest(file->data_end, offset + size);
+  file->data_end = greatest(file->data_end, offset + data_size);
   file_touch(file);
 }
 
@@ -292,7 +301,7 @@ ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint
   note_bounds(file, (struct byte_range){offset, offset + size}, is_buffered);
   const int status = file_write_tree(file, data, size, offset);
   if (status == 0)
-    note_written(file, offset, size);
+    note_written(file, offset, size, is_buffered ? size : unpadded_size(data, size));
   unlock_after_change(file);
   return status != 0 ? status : (ssize_t)size;
 }

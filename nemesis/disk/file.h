@@ -45,7 +45,8 @@ struct volume_file {
   int fd;
   pthread_mutex_t mutex;
   uint64_t size, durable_size;
-  /* Nothing has been written from `data_end` on, or from `durable_data_end` on as of the last sync. */
+  /* Nothing but padding has been written from `data_end` on, or from `durable_data_end` on as of the last
+   * sync. */
   uint64_t data_end, durable_data_end;
   _Atomic int64_t
       dirtied_ns;    /* Monotonic time of the oldest unsynced change. 0 implies that there is none. */

@@ -178,6 +178,6 @@ uint64_t file_lose(struct volume_file *file, bool allows_gaps) {
     fuse_helper_give_up("discard unsynced data");
   file_lose_reserved(file, size);
   file->size = size;
-  file->data_end = greatest(old_data_end, new_data_end);
+  file->data_end = greatest(old_data_end, least(new_data_end, file->data_end));
   return lost;
 }

@@ -41,6 +41,11 @@ void fuse_helper_give_up(const char *action) {
   _exit(1);
 }
 
+static void give_up_for_memory(void) {
+  errno = ENOMEM;
+  fuse_helper_give_up("keep its records of unsynced changes");
+}
+
 void fuse_helper_report_lack(const char *call) {
   const char *none = NULL;
   atomic_compare_exchange_strong(&own_report->lacking_call, &none, call);
@@ -70,6 +75,7 @@ __attribute__((noreturn)) static void child_main(const struct fuse_helper *helpe
                                                  void (*run)(int control, const void *context),
                                                  const void *context) {
   own_report = helper->report;
+  on_allocation_failure(give_up_for_memory);
   prctl(PR_SET_NAME, helper->name);
   log_open(helper->name, log_level());
   spawn_reset_signals();

@@ -84,10 +84,11 @@ static struct disk_fault present_fault(struct volume_mount *mount) {
 }
 
 /* Returns how many bytes of a write a full disk accepts, or 0. ext4 fills the last block that it has, so a
- * write that crosses a block boundary ends there. */
+ * write that crosses a block boundary ends there. The kernel may already have split the write at that
+ * boundary, and then stops at the second request. */
 static size_t part_that_fits(uint64_t offset, size_t size) {
   const size_t used = offset % ALLOCATION_SIZE;
-  if (used + size > ALLOCATION_SIZE)
+  if (used + size > ALLOCATION_SIZE || (used > 0 && used + size == ALLOCATION_SIZE))
     return ALLOCATION_SIZE - used;
   /* A log of small records would cross a boundary a little later, but here it cannot grow that far. Aligned
    * records never cross one, and neither does the first write to a block. */

@@ -46,6 +46,10 @@ static void note_undecided(struct search *search, const json_t *result, unsigned
     if (document_lists(json_object_get(result, UNCONFIRMED), entry->class.text))
       bytes_append_format(&search->undecided, "%s Replay that run, or lower --jobs.",
                           entry->text + strlen("Unknown: "));
+    else if (entry->warning == warning_find("unseen-sync") ||
+             entry->warning == warning_find("unsupported-call"))
+      bytes_append_format(&search->undecided, "a limit of this machine (%s) may explain the %s in %s.",
+                          entry->warning->code, entry->class.text, document_string(result, "run", ""));
     else if (strcmp(entry->class.text, CLASS_CLIENT_EXIT) == 0 ||
              strcmp(entry->class.text, CLASS_ERASED_LOG) == 0)
       bytes_append_format(&search->undecided, "%s See %s.", entry->text + strlen("Unknown: "),

@@ -23,6 +23,8 @@ expect 0 'warning: sync\(2\) and syncfs\(2\) make nothing durable' \
 # Assay cannot tell a node that never syncs from one that relies on those calls.
 BUG=no-sync expect 2 'Unknown, because sync.*Lost data' run_without_seccomp --time 2s --schedule "$suite/schedules/power-loss.json"
 expect 1 'Lost data' "$assay" judge "$store/latest" --allow unseen-sync
+BUG=no-sync expect 2 'Inconclusive: a limit of this machine .unseen-sync. may explain' \
+  run_without_seccomp --time 2s --nemesis disk-power-loss-all --for 5s
 
 expect 0 '' run_without_seccomp --time 1s --nemesis none
 [ "$(warning)" = null ] || fail "a run on ordinary disks has a warning: $(warning)"

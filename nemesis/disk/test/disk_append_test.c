@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "nemesis/disk/test/disk_fixture.h"
 
@@ -19,6 +20,7 @@ enum layout {
   LAYOUT_GROWS,
   LAYOUT_PREALLOCATED,
   LAYOUT_SPARSE,
+  LAYOUT_MAPPED,
   LAYOUT_TRUNCATED,
   LAYOUT_ZERO_FILLED,
   LAYOUTS
@@ -35,14 +37,19 @@ static void write_letters(int fd, char letter, size_t size, off_t offset) {
 }
 
 static void create_log(enum layout layout) {
-  const int fd = must_open(on_disk("log"), O_CREAT | O_TRUNC | O_WRONLY);
+  const int fd = must_open(on_disk("log"), O_CREAT | O_TRUNC | O_RDWR);
   if (layout == LAYOUT_PREALLOCATED)
     CHECK(fallocate(fd, 0, 0, CAPACITY) == 0, "%s", strerror(errno));
-  else if (layout == LAYOUT_SPARSE)
+  else if (layout == LAYOUT_SPARSE || layout == LAYOUT_MAPPED)
     CHECK(ftruncate(fd, CAPACITY) == 0, "%s", strerror(errno));
   else if (layout != LAYOUT_GROWS)
     write_letters(fd, layout == LAYOUT_TRUNCATED ? 'o' : 0, CAPACITY, 0);
-  write_letters(fd, 'd', DURABLE, 0);
+  if (layout == LAYOUT_MAPPED) {
+    char *map = mmap(NULL, CAPACITY, PROT_WRITE, MAP_SHARED, fd, 0);
+    CHECK(map != MAP_FAILED && munmap(memset(map, 'd', DURABLE), CAPACITY) == 0, "%s", strerror(errno));
+  } else {
+    write_letters(fd, 'd', DURABLE, 0);
+  }
   CHECK(fsync(fd) == 0, "%s", strerror(errno));
   close(fd);
   sync_names("");
@@ -100,7 +107,7 @@ TEST_WITH_FUSE(disk_append, gaps_remain_for_overwrites_posix_and_explicit_subset
 
 /* ---- A full disk ---- */
 
-DISK_TEST(disk_append, a_full_disk_accepts_the_part_that_ext4_could) {
+static void check_short_writes(struct disk *disk, bool is_cached) {
   static const struct {
     size_t offset, size;
     ssize_t accepted;
@@ -111,7 +118,8 @@ DISK_TEST(disk_append, a_full_disk_accepts_the_part_that_ext4_could) {
     const off_t offset = (off_t)cases[i].offset;
     const int fd = must_open(on_disk("f"), O_CREAT | O_TRUNC | O_RDWR);
     write_letters(fd, 'd', cases[i].offset, 0);
-    CHECK(pread(fd, bytes, sizeof bytes, 0) == offset, "%s", strerror(errno));
+    /* The kernel splits a write differently if its first page is cached. */
+    CHECK(!is_cached || pread(fd, bytes, sizeof bytes, 0) == offset, "%s", strerror(errno));
     set_fault(disk, &(struct disk_fault){.full = true});
     memset(bytes, 'w', sizeof bytes);
     const ssize_t accepted = pwrite(fd, bytes, cases[i].size, offset);
@@ -126,6 +134,11 @@ DISK_TEST(disk_append, a_full_disk_accepts_the_part_that_ext4_could) {
           "case %zu: wrong content", i);
     close(fd);
   }
+}
+
+DISK_TEST(disk_append, a_full_disk_accepts_the_part_that_ext4_could) {
+  check_short_writes(disk, true);
+  check_short_writes(disk, false);
 }
 
 DISK_TEST(disk_append, each_file_gets_a_short_write_unless_it_is_direct) {

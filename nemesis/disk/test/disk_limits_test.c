@@ -3,13 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 
+#include "base/process/status.h"
 #include "nemesis/disk/test/disk_fixture.h"
 
 TestSuite(disk_limits, .init = disk_setup, .fini = disk_teardown);
@@ -141,25 +142,56 @@ static void preallocate_too_much(void) {
   fallocate(must_open(on_disk("f"), O_CREAT | O_WRONLY), 0, 0, 100 * MIB);
 }
 
+/* Overwriting many files in turn makes the disk keep their old content. */
+static void fill_memory(void) {
+  static char block[MIB];
+  memset(block, 'x', sizeof block);
+  for (int i = 0; i < 500; i++) {
+    const int fd = must_open(on_disk(numbered("f", i)), O_CREAT | O_WRONLY);
+    if (write(fd, block, MIB) != MIB || fsync(fd) != 0 || pwrite(fd, block, MIB, 0) != MIB || close(fd) != 0)
+      return;
+  }
+}
+
+static void expect_failure(struct disk *disk, void (*exhaust)(void), enum error_code code, const char *text) {
+  struct error error = {0};
+  const pid_t node = fork();
+  if (node == 0) {
+    exhaust();
+    _exit(0);
+  }
+  while (disk_check(disk, &error) == 0) {
+    CHECK(waitpid(node, NULL, WNOHANG) == 0, "the node received the error");
+    poll(NULL, 0, 1);
+  }
+  CHECK(error.code == code && strstr(error.message, text), "%s", error.message);
+  CHECK(disk_lose_power(disk, &(struct disk_loss){0}, NULL) == (int)code, "the failure was forgotten");
+  disk_close(disk);
+  waitpid(node, NULL, 0);
+}
+
 TEST_WITH_FUSE(disk_limits, a_full_machine_stops_the_call_and_is_reported_to_the_owner) {
   void (*const exhaust[])(void) = {fill_space, fill_inodes, preallocate_too_much};
-  for (size_t i = 0; i < ARRAY_SIZE(exhaust); i++) {
-    struct disk *disk = disk_make_on("tmpfs", "size=4m,nr_inodes=50");
-    struct error error = {0};
-    const pid_t node = fork();
-    if (node == 0) {
-      exhaust[i]();
-      _exit(0);
-    }
-    while (disk_check(disk, &error) == 0) {
-      CHECK(waitpid(node, NULL, WNOHANG) == 0, "case %zu: the node received the error", i);
-      poll(NULL, 0, 1);
-    }
-    CHECK(error.code == ERR_NO_SPACE && strstr(error.message, "--store"), "%s", error.message);
-    CHECK(disk_lose_power(disk, &(struct disk_loss){0}, NULL) == ERR_NO_SPACE, "the failure was forgotten");
-    disk_close(disk);
-    waitpid(node, NULL, 0);
-  }
+  for (size_t i = 0; i < ARRAY_SIZE(exhaust); i++)
+    expect_failure(disk_make_on("tmpfs", "size=4m,nr_inodes=50"), exhaust[i], ERR_NO_SPACE, "--store");
+}
+
+static void open_file(void) {
+  write_content("f", "data", false);
+}
+
+TEST_WITH_FUSE(disk_limits, so_does_a_lack_of_descriptors) {
+  struct disk *disk = disk_make();
+  CHECK(prlimit(disk_process(disk), RLIMIT_NOFILE, &(struct rlimit){0, 0}, NULL) == 0, "%s", strerror(errno));
+  expect_failure(disk, open_file, ERR_IO, "ulimit -n");
+}
+
+TEST_WITH_FUSE(disk_large, a_lack_of_memory_stops_the_call_and_is_reported_to_the_owner) {
+  struct disk *disk = disk_make();
+  const rlim_t limit = (rlim_t)process_status_number(disk_process(disk), "VmData") * 1024 + 64 * MIB;
+  CHECK(prlimit(disk_process(disk), RLIMIT_DATA, &(struct rlimit){limit, limit}, NULL) == 0, "%s",
+        strerror(errno));
+  expect_failure(disk, fill_memory, ERR_IO, "memory");
 }
 
 TEST_WITH_FUSE(disk_limits, a_call_that_the_machine_lacks_is_reported_once_a_node_uses_it) {
