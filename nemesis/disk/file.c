@@ -183,7 +183,7 @@ static bool may_allocate(const struct volume_file *file, uint64_t offset, uint64
   return false;
 }
 
-/* A mapped page or a direct write is padded to whole blocks, so the zeros at its end are room for the next
+/* A mapped page or a direct write is padded to whole blocks, so the zeros at its end are space for the next
  * append. Returns the size without them. */
 static size_t unpadded_size(const unsigned char *data, size_t size) {
   size_t end = size;

@@ -9,8 +9,8 @@
  * names_sync(journal) makes 11 and 13 durable, and 12 because 13 depends on it. 14 stays in the log.
  *
  * Each change is applied to the tree at once. A removed file is kept in the hidden directory until its
- * removal is durable. A power loss undoes the lost changes, newest first. Within a directory, a change never
- * survives an earlier one that is lost. */
+ * removal is durable and the node has closed it. A power loss undoes the lost changes, newest first. Within a
+ * directory, a change never survives an earlier one that is lost. */
 #ifndef ASSAY_NEMESIS_DISK_NAMES_H
 #define ASSAY_NEMESIS_DISK_NAMES_H
 
