@@ -13,8 +13,9 @@
 const struct episode episodes[] = {
     {"isolation", "partition-primary", "partition-one", 1000, 4000, VARIATION_SHORT_TIMEOUT,
      "failover:partition", .length = 2, .is_turn = true},
+    /* Only a user who names I/O errors gets this episode, and at its low rate many errors hit no call. */
     {"io-error", "disk-error-sync", "disk-error-write,disk-error-once", 300, 300,
-     .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 2, .is_turn = true},
+     .follow_ups = FOLLOW_UPS_USUAL, .rate = LOW_RATE, .length = 4, .is_turn = true},
     {"named", "none", "none", 400, 1200, .follow_ups = FOLLOW_UPS_USUAL, .is_of_named = true},
     {"lease", "partition-primary", "partition-one", 700, 1000, VARIATION_SHORT_TIMEOUT, "failover:partition",
      .premise = LEASE_CLOCKS, .follow_ups = LEASE_CLOCKS, .length = 3, .needs_primary = true},
