@@ -41,6 +41,12 @@ static void set_disks(struct cluster *cluster, const bool *nodes, const struct d
       cluster->functions->set_disk(cluster, i, fault, NULL);
 }
 
+/* Selects those of `nodes` that have a process. NULL stands for all nodes. */
+static void select_living(const struct cluster *cluster, const bool *nodes, bool living[CLUSTER_NODES_MAX]) {
+  for (size_t i = 0; i < cluster->size; i++)
+    living[i] = (!nodes || nodes[i]) && cluster->nodes[i].pid >= 0;
+}
+
 /* No process may live to see the error that ends its call. The first one of a namespace passes its death on
  * only when it next runs, so the others get the signal directly. */
 static void deliver_kill(struct cluster *cluster, const bool *nodes) {
@@ -53,8 +59,7 @@ static void deliver_kill(struct cluster *cluster, const bool *nodes) {
 
 void cluster_kill_all(struct cluster *cluster) {
   bool living[CLUSTER_NODES_MAX] = {false};
-  for (size_t i = 0; i < cluster->size; i++)
-    living[i] = cluster->nodes[i].pid >= 0;
+  select_living(cluster, NULL, living);
   deliver_kill(cluster, living);
   cluster_kill_many(cluster, living, NULL);
 }
@@ -75,8 +80,7 @@ int cluster_lose_power(struct cluster *cluster, const bool *nodes, const struct 
   int first = cluster_require_capability(cluster, CAN_DISK, error);
   if (first != 0)
     return first;
-  for (size_t i = 0; i < cluster->size; i++)
-    living[i] = nodes[i] && cluster->nodes[i].pid >= 0;
+  select_living(cluster, nodes, living);
   fade(cluster, living);
   first = cluster_kill_many(cluster, living, error);
   for (size_t i = 0; i < cluster->size; i++) {
@@ -91,8 +95,7 @@ int cluster_lose_power(struct cluster *cluster, const bool *nodes, const struct 
 
 int cluster_kill_held(struct cluster *cluster, const bool *nodes, bool is_early, struct error *error) {
   bool living[CLUSTER_NODES_MAX] = {false};
-  for (size_t i = 0; i < cluster->size; i++)
-    living[i] = nodes[i] && cluster->nodes[i].pid >= 0;
+  select_living(cluster, nodes, living);
   deliver_kill(cluster, living);
   places_lock(cluster->places);
   for (size_t i = 0; i < cluster->size; i++)

@@ -124,27 +124,27 @@ void contents_write(fuse_req_t request, fuse_ino_t number, const char *data, siz
   struct sync_call call = sync_call_of(request, number, info);
   struct volume_file *file = &call.inode->file;
   const enum write_origin origin = origin_of(call.mount, info);
-  size_t accepted = size;
-  ssize_t written = -switch_write(call.mount, call.inode, (uint64_t)offset, &accepted, origin);
-  if (written == 0)
-    written = file_write(file, data, accepted, (uint64_t)offset, origin == WRITE_BUFFERED);
-  const size_t done = written < 0 ? 0 : (size_t)written;
-  if (done < size && origin == WRITE_BUFFERED)
-    page_cache_drop_refused(call.mount, number, offset + (off_t)done, size - done);
-  if (written < 0) {
+  size_t written = size;
+  int refused = switch_write(call.mount, call.inode, (uint64_t)offset, &written, origin);
+  if (refused == 0)
+    refused = -file_write(file, data, written, (uint64_t)offset, origin == WRITE_BUFFERED);
+  if (refused != 0)
+    written = 0;
+  if (written < size && origin == WRITE_BUFFERED)
+    page_cache_drop_refused(call.mount, number, offset + (off_t)written, size - written);
+  if (refused != 0) {
     if (origin == WRITE_FROM_MAPPING)
       file->may_skip_syncs = true;
-    fuse_reply_err(request, (int)-written);
+    fuse_reply_err(request, refused);
     return;
   }
-  call.mount->tally.bytes_written += (uint64_t)written;
-  call.scope.range = (struct byte_range){(uint64_t)offset, (uint64_t)(offset + written)};
+  call.mount->tally.bytes_written += written;
+  call.scope.range = (struct byte_range){(uint64_t)offset, (uint64_t)offset + written};
   call.data_only = (info->flags & O_SYNC) != O_SYNC;
-  int refused = 0;
   if ((info->flags & O_DSYNC) != 0 && origin != WRITE_FROM_MAPPING)
     refused = sync_write(&call, fuse_req_ctx(request)->pid, origin == WRITE_DIRECT);
   if (refused != 0)
     fuse_reply_err(request, refused);
   else
-    fuse_reply_write(request, (size_t)written);
+    fuse_reply_write(request, written);
 }

@@ -292,8 +292,7 @@ static void unlock_after_change(struct volume_file *file) {
   pthread_mutex_unlock(&file->mutex);
 }
 
-ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset,
-                   bool is_buffered) {
+int file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset, bool is_buffered) {
   lock_for_change(file);
   make_dirty(file, offset, size);
   if (may_allocate(file, offset, size))
@@ -303,7 +302,7 @@ ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint
   if (status == 0)
     note_written(file, offset, size, is_buffered ? size : unpadded_size(data, size));
   unlock_after_change(file);
-  return status != 0 ? status : (ssize_t)size;
+  return status;
 }
 
 /* Records a truncation to `size`, and saves any durable content that it removes. */

@@ -91,10 +91,9 @@ void file_free(struct volume_file *file);
  * back. */
 size_t file_read_uncached(struct volume_file *file, void *buffer, size_t size, uint64_t offset,
                           bool is_direct);
-/* Like pwrite(), ftruncate() and fallocate(), but return -errno on failure. A write is buffered unless it is
+/* Like pwrite(), ftruncate() and fallocate(), but return 0 or -errno. A write is buffered unless it is
  * direct or comes from a mapping. */
-ssize_t file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset,
-                   bool is_buffered);
+int file_write(struct volume_file *file, const void *data, size_t size, uint64_t offset, bool is_buffered);
 int file_resize(struct volume_file *file, uint64_t size);
 int file_allocate(struct volume_file *file, int mode, uint64_t offset, uint64_t size);
 /* Returns true if a write to this range would allocate new blocks. */
