@@ -47,7 +47,8 @@ describe "start while sleep 0.1; do date; done >\$DATA/messages & exec $toy serv
 expect 2 'no node synced' under disk-power-loss-all
 describe "start /usr/bin/python3 -m http.server -b 127.0.0.1 & exec env -u LD_PRELOAD $serve" "clock shim"
 expect 2 'did not read the wrong clock' under clock-jump-forward "$first"
-jq '.faults += [{fault: "pause", targets: ["n2"], at_ms: 400, for_ms: 100}]' faults.json >both.json
+# The clients use only n1, so only its port is certain to be known this early.
+jq '.faults += [{fault: "pause", targets: ["n1"], at_ms: 400, for_ms: 100}]' faults.json >both.json
 OWN_PORT=6379 expect 2 'no clock-jump-forward took effect' run --schedule both.json
 expect 0 'not exercised: .*fault:clock-jump-forward' "$assay" judge "$store/latest" --allow fault:clock-jump-forward
 describe "start exec \${BUILD:-} $serve"
