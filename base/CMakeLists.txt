@@ -1,4 +1,4 @@
-add_library(assay-base STATIC error.c log.c random.c time.c bytes.c codes.c pages.c file.c flags.c machine.c manual/help.c manual/manual.c printable.c disk_space.c process/reap.c process/spawn.c process/status.c
+add_library(assay-base STATIC error.c log.c random.c time.c bytes.c codes.c pages.c file.c flags.c machine.c manual/help.c manual/manual.c printable.c disk_space.c process/reap.c process/sockets.c process/spawn.c process/status.c
   process/panics.c containers/hash_table.c containers/heap.c containers/region.c containers/sorted.c containers/ddmin.c containers/words.c
   secrets/arguments.c secrets/recognise.c secrets/secrets.c secrets/shape.c secrets/usages.c)
 target_link_libraries(assay-base PUBLIC PkgConfig::libxxhash m)
@@ -24,9 +24,10 @@ if(CRITERION_LIBRARY)
   target_compile_options(test-fork-allocator PRIVATE -fno-sanitize=all -O2)
 endif()
 
-foreach(name bytes pages random flags help file log machine printable disk_space sorted hash_table heap ddmin reap spawn secrets)
+foreach(name bytes pages random flags help file log machine printable disk_space sorted hash_table heap ddmin reap spawn secrets time)
   assay_test(base-${name} test/${name}_test.c LINK assay-base)
 endforeach()
+assay_test(base-sockets process/test/sockets_test.c LINK assay-base)
 assay_test(base-panics process/test/panics_test.c LINK assay-base)
 if(ASSAY_SANITIZE MATCHES address)
   assay_test(base-fork_allocator test/fork_allocator_test.c)

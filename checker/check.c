@@ -62,11 +62,11 @@ static bool holds_with_smaller_bound(const struct history *history, history_chec
 
 static int check_stale(const struct history *history, history_checker *check, struct check_options options,
                        struct check_result *result, struct error *error) {
-  const int64_t start_ns = time_monotonic_ns();
+  const int64_t start_ns = time_running_ns();
   if (history_check_timed(history, error) != 0)
     return ERR_BAD_INPUT;
   const bool holds = !options.program && holds_with_smaller_bound(history, check, options, result);
-  const int64_t used_ns = time_monotonic_ns() - start_ns;
+  const int64_t used_ns = time_running_ns() - start_ns;
   options.time_budget_ns = used_ns < options.time_budget_ns ? options.time_budget_ns - used_ns : 1;
   const int status = holds ? 0 : check(history, &options, result, error);
   result->seconds = (holds ? 0 : result->seconds) + (double)used_ns / (double)NS_PER_S;
@@ -77,7 +77,7 @@ static int check_stale(const struct history *history, history_checker *check, st
 static int check_levels(const struct history *history, history_checker *check,
                         const struct check_options *options, struct check_result *result,
                         struct error *error) {
-  const int64_t deadline_ns = time_monotonic_ns() + options->time_budget_ns;
+  const int64_t deadline_ns = time_running_ns() + options->time_budget_ns;
   if (history->lacks_invocations && (options->program || options->object_model || history->model.data))
     return error_set(error, ERR_BAD_INPUT,
                      "the history has no invocations, which only transactions may lack; record them");
@@ -87,7 +87,7 @@ static int check_levels(const struct history *history, history_checker *check,
   result->consistency = history->conventions.consistency;
   if (status == 0 && (result->verdict == VERDICT_INVALID || result->verdict == VERDICT_UNKNOWN) &&
       options->weaker_budget_ns > 0 && !options->program) {
-    const int64_t end_ns = time_monotonic_ns() + options->weaker_budget_ns;
+    const int64_t end_ns = time_running_ns() + options->weaker_budget_ns;
     if (result->verdict == VERDICT_INVALID && !consistency_is_invariant(result->consistency))
       weaker_find(history, check, options, end_ns < deadline_ns ? end_ns : deadline_ns, result);
     weaker_add_invariants(history, check, options, result);

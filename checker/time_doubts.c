@@ -21,7 +21,7 @@ static int confirm(struct time_doubts *doubts, const struct history *reading, co
                    bool takes_evidence) {
   struct check_result *result = doubts->result, other = {0};
   struct error ignored;
-  const int64_t left_ns = doubts->deadline_ns - time_monotonic_ns();
+  const int64_t left_ns = doubts->deadline_ns - time_running_ns();
   struct check_options options = doubts->options;
   options.minimise &= takes_evidence;
   options.surveys &= takes_evidence;
@@ -136,7 +136,7 @@ int time_doubts_resolve(const struct history *history, history_checker *check,
                         const struct check_options *options, struct check_result *result,
                         struct error *error) {
   const int64_t left_ns = options->time_budget_ns - (int64_t)(result->seconds * (double)NS_PER_S);
-  struct time_doubts doubts = {history, check, *options, time_monotonic_ns() + left_ns, result, error};
+  struct time_doubts doubts = {history, check, *options, time_running_ns() + left_ns, result, error};
   doubts.options.weaker_budget_ns = 0;
   const int status = confirm_unit(&doubts) ?: confirm_order(&doubts) ?: confirm_ties(&doubts) ?: confirm_sessions(&doubts);
   if (status == 0)

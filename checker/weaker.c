@@ -32,7 +32,7 @@ static enum guarantee try_level(struct weakening *weakening, enum consistency_le
   const struct history history = history_at_level(weakening->history, (struct consistency){level, bound_ns});
   struct check_result result = {0};
   struct error error;
-  weakening->options.time_budget_ns = (weakening->deadline_ns - time_monotonic_ns()) / 3;
+  weakening->options.time_budget_ns = (weakening->deadline_ns - time_running_ns()) / 3;
   if (weakening->options.time_budget_ns <= 0 ||
       weakening->check(&history, &weakening->options, &result, &error) != 0)
     return GUARANTEE_UNDECIDED;
@@ -50,7 +50,7 @@ static void find_staleness(struct weakening *weakening, struct weaker *weaker) {
                 given_ns = weakening->history->conventions.consistency.bound_ns;
   const uint32_t top = COUNT_WHILE(rank, BOUND_COUNT - 1, bound_at(rank) < span_ns);
   uint32_t low = COUNT_WHILE(rank, top, bound_at(rank) <= given_ns), end = top + 1;
-  while (low < end && time_monotonic_ns() < weakening->deadline_ns) {
+  while (low < end && time_running_ns() < weakening->deadline_ns) {
     const uint32_t middle = low + (end - low) / 2;
     const enum guarantee found = try_level(weakening, CONSISTENCY_STALE, bound_at(middle));
     if (found == GUARANTEE_HOLDS)
@@ -77,7 +77,7 @@ static bool find_violation(const struct weakening *weakening, struct consistency
   struct error error;
   options.minimise = true;
   options.surveys = surveys;
-  options.time_budget_ns = options.minimise_time_ns = weakening->deadline_ns - time_monotonic_ns();
+  options.time_budget_ns = options.minimise_time_ns = weakening->deadline_ns - time_running_ns();
   *found = (struct check_result){0};
   return options.time_budget_ns > 0 && weakening->check(&history, &options, found, &error) == 0 &&
          found->verdict == VERDICT_INVALID;

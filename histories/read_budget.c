@@ -30,7 +30,7 @@ static uint64_t memory_used(const struct read_budget *budget) {
 
 void read_budget_start(struct read_budget *budget, int64_t time_ns, uint64_t memory, bool counts_waiting) {
   assert(time_ns > 0 && memory > 0);
-  *budget = (struct read_budget){.deadline_ns = time_monotonic_ns() + time_ns,
+  *budget = (struct read_budget){.deadline_ns = time_running_ns() + time_ns,
                                  .memory = memory,
                                  .resident_before = resident_bytes(),
                                  .counts_waiting = counts_waiting};
@@ -45,7 +45,7 @@ bool read_budget_spent(struct read_budget *budget) {
   const int64_t now_ns = now.tv_sec * NS_PER_S + now.tv_nsec;
   if (now_ns != budget->measured_ns && budget->state == READ_BUDGET_LEFT) {
     budget->measured_ns = now_ns;
-    if (now_ns >= budget->deadline_ns)
+    if (time_running_ns() >= budget->deadline_ns)
       budget->state = READ_BUDGET_NO_TIME;
     else if (memory_used(budget) > budget->memory)
       budget->state = READ_BUDGET_NO_MEMORY;
@@ -55,10 +55,10 @@ bool read_budget_spent(struct read_budget *budget) {
 
 void read_budget_await(struct read_budget *budget, int descriptor) {
   for (bool ready = false; !ready && !read_budget_spent(budget);) {
-    const int64_t began_ns = time_monotonic_ns();
+    const int64_t began_ns = time_running_ns();
     ready = poll(&(struct pollfd){.fd = descriptor, .events = POLLIN}, 1, POLL_MS) > 0;
     if (!budget->counts_waiting)
-      budget->deadline_ns += time_monotonic_ns() - began_ns;
+      budget->deadline_ns += time_running_ns() - began_ns;
   }
 }
 
@@ -71,7 +71,7 @@ int read_budget_check(struct read_budget *budget, const char *name, struct error
 }
 
 int64_t read_budget_time_left_ns(const struct read_budget *budget) {
-  const int64_t left_ns = budget->deadline_ns - time_monotonic_ns();
+  const int64_t left_ns = budget->deadline_ns - time_running_ns();
   return left_ns > 0 ? left_ns : 1;
 }
 

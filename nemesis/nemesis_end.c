@@ -83,7 +83,7 @@ static void heal_all(struct nemesis *nemesis) {
     if (status < 0 || (awaits_clock && nemesis->abandons_clocks)) {
       schedule_healed(schedule, i, time_monotonic_ns());
     } else if (awaits_clock) {
-      nemesis->progress_ns = time_monotonic_ns();
+      nemesis->progress_ns = time_running_ns();
       nemesis_emit_awaiting_clocks(nemesis);
     }
   }
@@ -142,7 +142,7 @@ static void on_stop(uv_timer_t *timer) {
   const bool abandons = nemesis->abandons_clocks && nemesis->schedule.has_member_commands &&
                         holds_only_members(&nemesis->schedule);
   if ((goes_on && !abandons &&
-       time_monotonic_ns() < nemesis->progress_ns + nemesis_stop_limit_ns(nemesis->cluster->system)) ||
+       time_running_ns() < nemesis->progress_ns + nemesis_stop_limit_ns(nemesis->cluster->system)) ||
       upgrade_finish(nemesis)) {
     uv_timer_start(&nemesis->timer, on_stop, STOP_POLL_MS, 0);
     return;
@@ -182,7 +182,7 @@ void nemesis_stop(struct nemesis *nemesis,
   nemesis_emit_places(nemesis);
   nemesis_emit_outside_volumes(nemesis);
   nemesis->stopping = true;
-  nemesis->progress_ns = time_monotonic_ns();
+  nemesis->progress_ns = time_running_ns();
   nemesis->healed = healed;
   nemesis->healed_context = context;
   uv_timer_start(&nemesis->timer, on_stop, 0, 0);

@@ -100,7 +100,7 @@ json_t *nemesis_observation_json(const struct nemesis *nemesis, const struct fau
 
 void nemesis_emit_fault(struct nemesis *nemesis, const char *phase, json_t *value, int64_t time_ns) {
   json_t *event = json_pack("{s:s, s:s}", "event", "fault", "phase", phase);
-  nemesis->progress_ns = time_ns;
+  nemesis->progress_ns = time_running_ns();
   json_object_update(event, value);
   json_decref(value);
   emit(nemesis, event, time_ns);

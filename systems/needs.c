@@ -79,7 +79,7 @@ static bool can_import(const struct system_description *system, const char *inte
                                                 module, NULL});
   const struct spawn_options options = {command.items,
                                         .streams = {SPAWN_DEV_NULL, SPAWN_DEV_NULL, SPAWN_DEV_NULL}};
-  if (spawn_program(&options, &pid) == 0 && !reap_by(pid, time_monotonic_ns() + timeout_ns, &wait_status)) {
+  if (spawn_program(&options, &pid) == 0 && !reap_by(pid, time_running_ns() + timeout_ns, &wait_status)) {
     kill_and_reap(pid, NULL);
     error_set(
         error, ERR_TIMEOUT,

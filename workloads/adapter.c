@@ -50,7 +50,8 @@ struct adapter_call {
   struct text steps;            /* The value of a transaction; otherwise absent. */
   struct text log_function;     /* "append" or "poll"; otherwise absent. */
   bool reads_mount;             /* Its success does not show that the node serves. */
-  int64_t submitted_ns, deadline_ns;
+  int64_t submitted_ns;
+  int64_t deadline_ns;     /* In running time */
   int64_t ok_submitted_ns; /* Of this client's last request that succeeded */
   int64_t prompt_until_ns; /* See PROMPT_FAIL_DIVISOR. */
   uint64_t offset;         /* Position of the request in the program's input, once it is SENT. */
@@ -455,7 +456,7 @@ static void send_waiting(struct adapter_program *program) {
     call->state = SENT;
     call->offset = program->child.input_bytes + program->batch.size;
     if (program->reading_ns != 0 && !program->answered)
-      call->deadline_ns = time_monotonic_ns() + first_timeout_ns(program);
+      call->deadline_ns = time_running_ns() + first_timeout_ns(program);
     bytes_append(&program->batch, call->line.data, call->line.size);
   }
   program->waiting = 0;
@@ -499,16 +500,17 @@ static void notice_start(struct adapter_program *program, int64_t now_ns) {
   program->reading_ns = now_ns;
   for (size_t i = 0; i < program->count; i++)
     if (call_of(program, i)->state == SENT)
-      call_of(program, i)->deadline_ns = now_ns + first_timeout_ns(program);
+      call_of(program, i)->deadline_ns = time_running_ns() + first_timeout_ns(program);
 }
 
 static void poll_program(struct adapter_program *program, int64_t now_ns) {
   notice_start(program, now_ns);
+  const int64_t running_ns = time_running_ns();
   for (size_t i = 0; i < program->count; i++) {
     struct adapter_call *call = call_of(program, i);
-    if (call->state == WAITING && now_ns >= call->deadline_ns)
+    if (call->state == WAITING && running_ns >= call->deadline_ns)
       end_call(program, call, OUTCOME_FAIL, ANSWER_REFUSED, text_of(NO_CLIENT), NULL);
-    else if (call->state == SENT && now_ns >= call->deadline_ns)
+    else if (call->state == SENT && running_ns >= call->deadline_ns)
       time_out(program, now_ns);
   }
   struct error error = {0};
@@ -627,7 +629,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
   call->named_node = 0;
   program->waiting++;
   call->submitted_ns = time_monotonic_ns();
-  call->deadline_ns = call->submitted_ns + adapter->options.timeout_ns;
+  call->deadline_ns = time_running_ns() + adapter->options.timeout_ns;
   call->prompt_until_ns = call->submitted_ns + adapter->options.timeout_ns / PROMPT_FAIL_DIVISOR;
   call->callback = callback;
   call->context = context;

@@ -15,7 +15,7 @@ bool reap_by(pid_t pid, int64_t deadline_ns, int *wait_status) {
   struct pollfd exited = {.fd = pidfd_open(pid, 0), .events = POLLIN}; /* poll() ignores -1. */
   int status = W_EXITCODE(0, SIGKILL);
   pid_t reaped;
-  while ((reaped = waitpid(pid, &status, WNOHANG)) == 0 && time_monotonic_ns() < deadline_ns)
+  while ((reaped = waitpid(pid, &status, WNOHANG)) == 0 && time_running_ns() < deadline_ns)
     poll(&exited, 1, POLL_MS);
   if (exited.fd >= 0)
     close(exited.fd);
@@ -27,5 +27,5 @@ bool reap_by(pid_t pid, int64_t deadline_ns, int *wait_status) {
 bool kill_and_reap(pid_t pid, int *wait_status) {
   assert(pid > 0);
   kill(pid, SIGKILL);
-  return reap_by(pid, time_monotonic_ns() + KILLED_WITHIN_NS, wait_status);
+  return reap_by(pid, time_running_ns() + KILLED_WITHIN_NS, wait_status);
 }

@@ -9,7 +9,7 @@
 #include "base/time.h"
 
 /* Reaps the child `pid` and stores its wait() status, unless `wait_status` is NULL. Returns false if it has
- * not exited by the monotonic time `deadline_ns`. The status is then that of a death by SIGKILL. */
+ * not exited when time_running_ns() reaches `deadline_ns`. The status is then that of a death by SIGKILL. */
 bool reap_by(pid_t pid, int64_t deadline_ns, int *wait_status);
 
 /* Kills a child that has not been reaped, and reaps it. Gives up after two seconds, like reap_by(). */

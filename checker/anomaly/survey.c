@@ -48,7 +48,7 @@ static void decide_pending(const struct survey_parts *parts, uint32_t *pending, 
   const uint32_t count = survey->undecided;
   survey->undecided = 0;
   for (uint32_t i = 0; i < count; i++) {
-    const int64_t now_ns = time_monotonic_ns();
+    const int64_t now_ns = time_running_ns();
     struct check_result found = {.verdict = VERDICT_UNKNOWN};
     if (now_ns < deadline_ns)
       parts->decide(parts->context, pending[i], now_ns + (deadline_ns - now_ns) / (count - i), &found);

@@ -170,7 +170,7 @@ static enum verdict walk(struct reference *reference, int64_t deadline_ns, uint6
                          struct reference_result *result) {
   uint32_t at = reference->moments[0].next;
   for (uint64_t looked = 0; reference->due > 0; looked++) {
-    if (looked % LOOK_INTERVAL == 0 && time_monotonic_ns() > deadline_ns)
+    if (looked % LOOK_INTERVAL == 0 && time_running_ns() > deadline_ns)
       return VERDICT_UNKNOWN;
     if (reference->bytes + tree_bytes(&reference->tree) > memory_budget) {
       result->out_of_memory = true;
@@ -206,7 +206,7 @@ static void close_reference(struct reference *reference) {
 void reference_check(const struct history *history, int64_t time_budget_ns, uint64_t memory_budget,
                      struct reference_result *result) {
   *result = (struct reference_result){0};
-  const int64_t began_ns = time_monotonic_ns();
+  const int64_t began_ns = time_running_ns();
   uint32_t *positions = xmalloc((history->count + 1) * sizeof *positions);
   for (size_t i = 0; i < history->count; i++)
     positions[i] = (uint32_t)i;
@@ -223,7 +223,7 @@ void reference_check(const struct history *history, int64_t time_budget_ns, uint
   reference.bytes = reference.problem->bytes +
                     steps * (2 * sizeof(struct reference_moment) + sizeof(struct reference_choice));
   result->verdict = walk(&reference, began_ns + time_budget_ns, memory_budget, result);
-  result->seconds = (double)(time_monotonic_ns() - began_ns) / (double)NS_PER_S;
+  result->seconds = (double)(time_running_ns() - began_ns) / (double)NS_PER_S;
   result->states = reference.entered_count;
   result->peak_bytes = reference.bytes + tree_bytes(&reference.tree) +
                        reference.entered.capacity * sizeof(struct entered_list);

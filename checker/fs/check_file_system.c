@@ -118,7 +118,7 @@ static void improve_counterexample(struct check *check, const struct failure *fa
       check->options->minimise_time_ns > 0 ? check->options->minimise_time_ns : CORE_TIME_NS;
   if (failure->found != NULL && check->claim.kind != CLAIM_WINDOW &&
       (!check->claim.is_confirmed || check->result->counterexample->count > COUNTEREXAMPLE_LARGE)) {
-    try_solver_core(failure, time_monotonic_ns() + time_ns, check->result, &check->claim);
+    try_solver_core(failure, time_running_ns() + time_ns, check->result, &check->claim);
     if (check->claim.kind == CLAIM_WINDOW)
       make_self_contained(failure, check->result, &check->claim);
   }
@@ -258,7 +258,7 @@ int check_and_claim(const struct history *history, const struct check_options *o
   int status = validate(history, error);
   if (status != 0)
     return status;
-  const int64_t start_ns = time_monotonic_ns();
+  const int64_t start_ns = time_running_ns();
   struct check check = {.history = history,
                         .options = &given,
                         .result = result,

@@ -205,7 +205,7 @@ static bool follow(const struct reordering *reordering, struct frontier *frontie
       goes_on = acts[position] != NULL && frontier_complete(frontier, acts[position], operation->outcome,
                                                             operation->answer) == FRONTIER_HOLDS;
     if (i % DEADLINE_CHECK_EVENTS == 0)
-      goes_on = goes_on && time_monotonic_ns() < deadline_ns;
+      goes_on = goes_on && time_running_ns() < deadline_ns;
   }
   free((void *)acts);
   return goes_on && frontier_finish(frontier) == FRONTIER_HOLDS;

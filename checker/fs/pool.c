@@ -158,7 +158,7 @@ static enum component_state decide_again(struct component_pool *pool, struct com
 static bool decide_batch(void *context, uint32_t index) {
   struct component_pool *pool = context;
   struct component_batch *batch = &pool->batches[index];
-  for (uint32_t i = batch->first; i < batch->end && time_monotonic_ns() < pool->options->deadline_ns; i++) {
+  for (uint32_t i = batch->first; i < batch->end && time_running_ns() < pool->options->deadline_ns; i++) {
     pool->states[i].state = pool->decide(pool, batch, i);
     if (pool->states[i].state == COMPONENT_FAILED) {
       batch->failed = i;

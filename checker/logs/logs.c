@@ -328,7 +328,7 @@ static void decide(struct log_index *index, struct check_result *result) {
 
 int check_logs(const struct history *history, const struct check_options *options,
                struct check_result *result, struct error *error) {
-  const int64_t start_ns = time_monotonic_ns();
+  const int64_t start_ns = time_running_ns();
   const struct model_entry *model =
       history->model.data ? model_traits(history->model) : &model_table[MODEL_LOG];
   if (options->initial || !spells_null(history_initial(history)))

@@ -158,8 +158,7 @@ static void append_flag(struct bytes *text, const char *json) {
 
 static struct order_budget budget_to_guess(const struct calls_check *check) {
   const int64_t share_ns = check->options->time_budget_ns / 10;
-  return (struct order_budget){.deadline_ns =
-                                   time_monotonic_ns() + (share_ns < NS_PER_S ? share_ns : NS_PER_S),
+  return (struct order_budget){.deadline_ns = time_running_ns() + (share_ns < NS_PER_S ? share_ns : NS_PER_S),
                                .memory_limit = check->options->memory_budget};
 }
 
@@ -192,7 +191,7 @@ static void suggest_initial(const struct calls_check *check, struct initial_gues
 
 /* Stores only the name if `survey` already has an example of it. */
 static void explain_real_time(struct calls_check *check, const struct survey *survey) {
-  const int64_t start_ns = time_monotonic_ns();
+  const int64_t start_ns = time_running_ns();
   const bool minimises = check->options->minimise, guesses = minimises && !check->initial.data;
   const struct object_calls *part = check->decision.failed;
   struct reason reason;
@@ -221,8 +220,7 @@ static void explain_real_time(struct calls_check *check, const struct survey *su
 }
 
 static void explain_sessions(struct calls_check *check) {
-  const int64_t deadline_ns =
-      time_monotonic_ns() + (check->options->minimise ? 4 * time_to_reduce(check) : 0);
+  const int64_t deadline_ns = time_running_ns() + (check->options->minimise ? 4 * time_to_reduce(check) : 0);
   struct reason reason;
   check->result->anomaly = anomaly_name(
       sessions_explain(check->history, &check->objects, check->decision.failed, deadline_ns, &reason));
@@ -244,7 +242,7 @@ static void explain_invariants(struct calls_check *check, const struct survey *s
 }
 
 static void explain_failure(struct calls_check *check, const struct survey *survey) {
-  const int64_t start_ns = time_monotonic_ns();
+  const int64_t start_ns = time_running_ns();
   if (consistency_has_sessions(check->history->conventions.consistency))
     explain_sessions(check);
   else if (has_invariants(check))
@@ -396,7 +394,7 @@ static void store_result(struct calls_check *check, int64_t start_ns) {
 static int check_as_recorded(const struct history *history, const struct check_options *options,
                              struct check_result *result, struct error *error) {
   *result = (struct check_result){.method = "search"};
-  const int64_t start_ns = time_monotonic_ns();
+  const int64_t start_ns = time_running_ns();
   const struct calls_check settings = {
       .options = options,
       .result = result,

@@ -63,7 +63,7 @@ static void search_for(const struct round *round, struct object_batch *batch, st
                        int64_t limit_ns) {
   struct order_budget *budget = &batch->budget;
   struct order order;
-  budget->deadline_ns = time_monotonic_ns() + limit_ns;
+  budget->deadline_ns = time_running_ns() + limit_ns;
   object->end = consistency_has_sessions(round->history->conventions.consistency)
                     ? sessions_order(round->history, round->model, object->part, budget, &order)
                     : order_find(round->model, object->part, budget, &order);
@@ -75,15 +75,14 @@ static void search_for(const struct round *round, struct object_batch *batch, st
     record_order(round->placements + object->first_placement, object->part, &order);
     object->placement_count = order.count;
     free(order.calls);
-  } else if (object->end == ORDER_BUDGET && time_monotonic_ns() < budget->deadline_ns) {
+  } else if (object->end == ORDER_BUDGET && time_running_ns() < budget->deadline_ns) {
     object->lacked_memory = budget->memory_limit;
   }
 }
 
 /* Looks for results of the object that contradict each other directly. */
 static void refute(const struct round *round, struct object_batch *batch, struct open_object *object) {
-  if (time_monotonic_ns() >= round->end_ns ||
-      consistency_has_sessions(round->history->conventions.consistency))
+  if (time_running_ns() >= round->end_ns || consistency_has_sessions(round->history->conventions.consistency))
     return;
   const uint32_t contradicted = explain_refute(round->model, round->history, object->part, round->end_ns);
   if (contradicted == NONE)
@@ -94,7 +93,7 @@ static void refute(const struct round *round, struct object_batch *batch, struct
 }
 
 static int64_t share_of_time_ns(const struct round *round, uint32_t waiting) {
-  return (round->end_ns - time_monotonic_ns()) / ((waiting + round->threads - 1) / round->threads);
+  return (round->end_ns - time_running_ns()) / ((waiting + round->threads - 1) / round->threads);
 }
 
 static void search_briefly(struct round *round, struct object_batch *batch, struct open_object *object) {
@@ -220,7 +219,7 @@ struct decision decision_make(const struct history *history, struct objects *obj
 
   const int64_t deadline_ns = budget->deadline_ns;
   run_round(&round, threads, deadline_ns, budget, &decision);
-  const int64_t now_ns = time_monotonic_ns();
+  const int64_t now_ns = time_running_ns();
   if (round.count > threads)
     run_round(&round, threads, now_ns + (deadline_ns - now_ns) / 4, budget, &decision);
   while (run_round(&round, threads, deadline_ns, budget, &decision))

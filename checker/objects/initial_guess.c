@@ -115,7 +115,7 @@ static struct text gather_list(const struct initial_guess *guess, const struct o
 }
 
 static struct text if_fits(struct initial_guess *guess, const struct object_calls *part, struct text json) {
-  return json.data && time_monotonic_ns() < guess->budget.deadline_ns && fits(guess, part, json)
+  return json.data && time_running_ns() < guess->budget.deadline_ns && fits(guess, part, json)
              ? json
              : (struct text){0};
 }
@@ -235,9 +235,9 @@ static struct text guess_object(struct initial_guess *guess, const struct object
 
 struct text initial_guess_object(struct initial_guess *guess) {
   struct object_calls past = calls_before(guess->failed, guess->failed->calls[guess->blamed].complete + 1);
-  const int64_t limit_ns = guess->budget.deadline_ns - time_monotonic_ns();
+  const int64_t limit_ns = guess->budget.deadline_ns - time_running_ns();
   struct text json = guess_object(guess, guess->failed, guess->blamed);
-  guess->budget.deadline_ns = time_monotonic_ns() + limit_ns / 2;
+  guess->budget.deadline_ns = time_running_ns() + limit_ns / 2;
   /* A later delivery can make up for what such a drain lacks, so its result cannot be judged early. */
   const bool needs_future = guess->objects->model->entry->redelivers &&
                             objects_function(guess->objects, &past.calls[guess->blamed]) == FUNCTION_DRAIN;

@@ -362,7 +362,7 @@ bool order_budget_is_spent(struct order_budget *budget, uint64_t bytes) {
     return false;
   order_budget_note(budget, bytes);
   return bytes > budget->memory_limit || (budget->state_limit > 0 && budget->states > budget->state_limit) ||
-         time_monotonic_ns() > budget->deadline_ns ||
+         time_running_ns() > budget->deadline_ns ||
          (budget->first_failed && atomic_load(budget->first_failed) != UINT32_MAX);
 }
 

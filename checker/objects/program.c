@@ -167,7 +167,7 @@ static const struct cached_transition *find_transition(const struct object_state
   if (transition)
     return transition;
   if (own->failure.code != 0 || own->used_bytes > own->memory_limit ||
-      time_monotonic_ns() > state->budget->deadline_ns || !ask(own, state->atoms, call, &next))
+      time_running_ns() > state->budget->deadline_ns || !ask(own, state->atoms, call, &next))
     return NULL;
   bool is_new;
   transition = hashes_add(&own->transitions, sizeof *transition, key, &is_new);

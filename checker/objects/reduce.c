@@ -22,7 +22,7 @@ struct reduction {
 };
 
 static bool is_over(const struct reduction *reduction) {
-  return reduction->states > ALL_STATES || time_monotonic_ns() > reduction->deadline_ns;
+  return reduction->states > ALL_STATES || time_running_ns() > reduction->deadline_ns;
 }
 
 static bool has_no_result(const struct call *call) {

@@ -56,7 +56,7 @@ static void count_pairs(struct counting *counting) {
       view_of(counting->whole, consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_FREE));
   for (uint32_t i = 0; i < counting->whole->edge_count; i++) {
     const struct edge *missed = &counting->whole->edges[i];
-    if (missed->kind != EDGE_RW || time_monotonic_ns() >= counting->deadline_ns)
+    if (missed->kind != EDGE_RW || time_running_ns() >= counting->deadline_ns)
       continue;
     for (uint32_t slot = view_first_slot(&view, missed->from); slot < view_last_slot(&view, missed->from);
          slot++) {
@@ -72,7 +72,7 @@ static void count_pairs(struct counting *counting) {
 /* Counts and removes the cycles of one query. Returns false if the view had none at all, or the time is up.
  */
 static bool take(struct counting *counting, const struct view *view, struct cycle_query query) {
-  if (time_monotonic_ns() >= counting->deadline_ns)
+  if (time_running_ns() >= counting->deadline_ns)
     return false;
   struct sorting sorting = view_sort(view);
   const bool is_cyclic = sorting.cyclic_count > 0;
@@ -184,7 +184,7 @@ struct cycle_census cycle_census_take(const struct dependencies *graph, struct c
   take_simple(&counting, ORDER_OF_TIME); /* A stale read also lies on long cycles through sessions. */
   take_rest(&counting, ORDER_OF_SESSIONS);
   take_rest(&counting, ORDER_OF_TIME);
-  counting.census.is_complete = time_monotonic_ns() < deadline_ns;
+  counting.census.is_complete = time_running_ns() < deadline_ns;
   hash_table_free(&counting.counted, sizeof(uint64_t));
   free(counting.is_taken);
   free(counting.rest.edges);

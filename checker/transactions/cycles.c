@@ -293,7 +293,7 @@ void view_find_cycles(const struct view *view, const struct sorting *sorting,
       const struct edge *edge = view_edge(view, search.first_slot);
       if ((query->first >> edge->kind & 1) &&
           (query->keeps_key || !query->is_taken[edge - view->graph->edges]) &&
-          time_monotonic_ns() < query->deadline_ns && search_from(&search, root))
+          time_running_ns() < query->deadline_ns && search_from(&search, root))
         take_cycle(&search);
     }
   }

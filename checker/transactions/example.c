@@ -173,7 +173,7 @@ static uint32_t list_items(void *context) {
 
 static bool drop_items(void *context, uint32_t first, uint32_t end) {
   struct reduction *reduction = context;
-  if (time_monotonic_ns() > reduction->budget.deadline_ns)
+  if (time_running_ns() > reduction->budget.deadline_ns)
     return false;
   memcpy(reduction->candidate, reduction->keep, reduction->lists.step_count);
   memset(reduction->candidate + reduction->items[first], false,
@@ -362,7 +362,7 @@ void example_make(struct dependencies *graph, struct violation violation, struct
     example_describe_flaw(&small.lists, violation.flaw, result);
   } else if (small.lists.are_registers) {
     example_describe_cases(&small, violation.level,
-                           (struct search_budget){time_monotonic_ns() + WEAKER_BUDGET_NS, budget.bytes},
+                           (struct search_budget){time_running_ns() + WEAKER_BUDGET_NS, budget.bytes},
                            result);
   } else { /* Whatever violates snapshot isolation is not serializable. */
     cycle = dependencies_find_cycle(

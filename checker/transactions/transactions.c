@@ -74,7 +74,7 @@ static void decide_level(struct transactions_check *check, struct consistency le
   check->is_tried[consistency_rank(level)] = true;
   struct sorting sorting;
   const enum guarantee found = dependencies_decide(
-      &check->graph, level, (struct search_budget){time_monotonic_ns() + budget_ns, check->spare_bytes},
+      &check->graph, level, (struct search_budget){time_running_ns() + budget_ns, check->spare_bytes},
       &sorting);
   check->is_refuted[consistency_rank(level)] = found == GUARANTEE_FAILS;
   if (found == GUARANTEE_HOLDS && implies(level, check->result->consistency) &&
@@ -104,7 +104,7 @@ static void decide_levels(struct transactions_check *check) {
   for (size_t i = isolation < ISOLATION_SNAPSHOT; i < ARRAY_SIZE(attempts); i++)
     if (implies(attempts[i], wanted) && check->of_graph[consistency_rank(wanted)] == GUARANTEE_UNDECIDED)
       decide_level(check, attempts[i],
-                   (check->deadline_ns - time_monotonic_ns()) /
+                   (check->deadline_ns - time_running_ns()) /
                        (attempts[i].level == wanted.level ? 1 : STRONGER_SHARE));
 }
 
@@ -209,7 +209,7 @@ static void describe_levels(const struct lists *lists, struct check_result *resu
 static struct search_budget reduction_budget(const struct transactions_check *check) {
   const struct check_options *options = check->options;
   return (struct search_budget){
-      options->minimise ? time_monotonic_ns() + (options->minimise_time_ns ?: REDUCTION_TIME_NS) : 0,
+      options->minimise ? time_running_ns() + (options->minimise_time_ns ?: REDUCTION_TIME_NS) : 0,
       check->spare_bytes};
 }
 
@@ -359,7 +359,7 @@ static void conclude(struct transactions_check *check) {
 
 static int check_named(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
-  const int64_t start_ns = time_monotonic_ns();
+  const int64_t start_ns = time_running_ns();
   *result = (struct check_result){
       .method = "direct", .model = history->model.data, .peak_bytes = estimate_bytes(history)};
   if (model_named(history->model) == MODEL_LIST_APPEND &&

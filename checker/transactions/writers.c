@@ -226,7 +226,7 @@ static enum guarantee separate(struct separation *search, uint32_t before, uint3
   uint32_t choice = chain_choices_find(&search->choices, before, chain) ^
                     (search->first_rank[before] > search->first_rank[chain]);
   while (choice != NONE) {
-    if (time_monotonic_ns() >= search->budget.deadline_ns ||
+    if (time_running_ns() >= search->budget.deadline_ns ||
         chain_choices_bytes(&search->choices) > search->budget.bytes)
       return GUARANTEE_UNDECIDED;
     const uint32_t against = refute(search, choice), in_favour = refute(search, choice ^ 1);

@@ -288,7 +288,8 @@ static void take_final_read(struct checked *checked) {
 
 int checked_read(const char *program, const char *path, const struct check_flags *flags,
                  struct checked *checked, struct error *error) {
-  const int64_t began_ns = time_monotonic_ns();
+  time_watch_stalls();
+  const int64_t began_ns = time_running_ns();
   struct check_options options;
   *checked = (struct checked){.path = xstrdup(path)};
   int status = read_within_budgets(program, flags, path, &checked->history, &options, error);

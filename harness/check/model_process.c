@@ -37,7 +37,7 @@ static int transfer(struct model_process *model, struct text *request, int64_t d
     if (written > 0)
       *request = text_make(request->data + written, request->size - (size_t)written);
     struct pollfd pipes[] = {{model->output[0], POLLIN, 0}, {model->input[1], POLLOUT, 0}};
-    const int64_t left_ns = deadline_ns - time_monotonic_ns();
+    const int64_t left_ns = deadline_ns - time_running_ns();
     if (left_ns <= 0)
       return ERR_TIMEOUT;
     if (poll(pipes, request->size > 0 ? 2 : 1, (int)(left_ns / NS_PER_MS) + 1) <= 0 || pipes[0].revents == 0)
@@ -56,7 +56,7 @@ static int transfer(struct model_process *model, struct text *request, int64_t d
 static int report_end(struct model_process *model, struct error *error) {
   int wait_status;
   char how[64];
-  model->is_reaped = reap_by(model->pid, time_monotonic_ns() + EXIT_TIME_NS, &wait_status);
+  model->is_reaped = reap_by(model->pid, time_running_ns() + EXIT_TIME_NS, &wait_status);
   if (!model->is_reaped)
     return error_set(error, ERR_BAD_INPUT, "the model closed its standard output without answering");
   process_describe_end(wait_status, how, sizeof how);
@@ -75,7 +75,7 @@ static int exchange(void *context, struct text request, struct text *response, s
   *response = text_of_bytes(&model->declaration);
   if (!request.data && response->size > 0)
     return 0;
-  const int status = transfer(model, &request, time_monotonic_ns() + model->timeout_ns);
+  const int status = transfer(model, &request, time_running_ns() + model->timeout_ns);
   if (status == ERR_TIMEOUT)
     return error_set(
         error, status,
@@ -97,7 +97,7 @@ static int exchange(void *context, struct text request, struct text *response, s
 static int expect_no_more(struct model_process *model, struct error *error) {
   close(model->input[1]);
   model->input[1] = -1;
-  transfer(model, &(struct text){0}, time_monotonic_ns() + EXIT_TIME_NS);
+  transfer(model, &(struct text){0}, time_running_ns() + EXIT_TIME_NS);
   return model->received.size > 0 ? report_extra(model, error) : 0;
 }
 

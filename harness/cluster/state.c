@@ -48,11 +48,11 @@ static bool owner_has_exited(int lock) {
  * whose supervisor has died is about to end, so this waits for its other processes. */
 static bool take(int lock, int kind) {
   assert(kind == LOCK_SH || kind == LOCK_EX);
-  const int64_t deadline_ns = time_monotonic_ns() + ORPHANS_TIMEOUT_NS;
+  const int64_t deadline_ns = time_running_ns() + ORPHANS_TIMEOUT_NS;
   while (flock(lock, kind | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK)
       return false;
-    if (!owner_has_exited(lock) || time_monotonic_ns() >= deadline_ns) {
+    if (!owner_has_exited(lock) || time_running_ns() >= deadline_ns) {
       errno = EWOULDBLOCK;
       return false;
     }

@@ -49,7 +49,7 @@ static bool is_stopped(void) {
 /* Stop signals are unblocked only inside ppoll(), so none can be lost between testing `stopped` and
  * waiting. */
 enum stops_wait stops_wait_for(int fd, int64_t timeout_ns) {
-  const int64_t end_ns = time_monotonic_ns() + timeout_ns;
+  const int64_t end_ns = time_running_ns() + timeout_ns;
   struct pollfd ended = {.fd = fd, .events = POLLIN};
   enum stops_wait result = WAIT_ENDED;
   sigset_t stops, mask;
@@ -58,7 +58,7 @@ enum stops_wait stops_wait_for(int fd, int64_t timeout_ns) {
     sigaddset(&stops, numbers[i]);
   sigprocmask(SIG_BLOCK, &stops, &mask);
   for (;;) {
-    const int64_t left_ns = end_ns - time_monotonic_ns();
+    const int64_t left_ns = end_ns - time_running_ns();
     const struct timespec timeout = {left_ns > 0 ? left_ns / NS_PER_S : 0,
                                      left_ns > 0 ? left_ns % NS_PER_S : 0};
     if (ppoll(&ended, 1, is_stopped() ? &(struct timespec){0} : &timeout, &mask) > 0)
@@ -73,7 +73,7 @@ enum stops_wait stops_wait_for(int fd, int64_t timeout_ns) {
 }
 
 enum stops_wait stops_reap(pid_t child, int64_t timeout_ns, int *wait_status) {
-  const int64_t deadline_ns = time_monotonic_ns() + timeout_ns;
+  const int64_t deadline_ns = time_running_ns() + timeout_ns;
   const int process = pidfd_open(child, 0);
   enum stops_wait result = WAIT_ENDED;
   if (process >= 0) {

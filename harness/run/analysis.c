@@ -54,7 +54,7 @@ static void read_history(struct analysis *analysis, const char *path) {
   if (analysis->evidence.settings->cluster.system->has_mounts) /* No mount is a leader. */
     analysis->strength.faults_on_leader = -1;
   analysis->evidence.strength = &analysis->strength;
-  const int64_t counting_ns = time_monotonic_ns();
+  const int64_t counting_ns = time_running_ns();
   if (!analysis->evidence.lacking) { /* The shapes depend on the description. */
     settings_shapes(analysis->evidence.settings, &analysis->traffic.shapes);
     traffic_count(analysis->history, &analysis->timeline, &analysis->traffic);
@@ -210,6 +210,7 @@ static json_t *run_analysis(const struct run_evidence *recorded) {
   int status = 0;
   fflush(NULL);
   const pid_t pid = spawn_fork(SIGKILL);
+  time_watch_stalls(); /* In both processes */
   if (pid == 0)
     _exit(analyse(recorded, true) == NULL);
   const enum stops_wait ending =

@@ -48,7 +48,7 @@ int job_start(struct job *job, char *const *argv, struct error *error) {
   const int failure = spawn_program(&options, &job->pid);
   if (log >= 0)
     close(log);
-  job->deadline_ns = time_monotonic_ns() + job->limit_ns;
+  job->deadline_ns = time_running_ns() + job->limit_ns;
   errno = failure;
   return failure == 0 ? 0 : error_set_errno(error, ERR_IO, "cannot run the %s command", job->title);
 }
@@ -64,7 +64,7 @@ void job_kill(struct job *job) {
 int job_poll(struct job *job, bool waits, struct error *error) {
   int status = 0;
   if (!reap_by(job->pid, waits ? job->deadline_ns : 0, &status)) {
-    if (time_monotonic_ns() < job->deadline_ns)
+    if (time_running_ns() < job->deadline_ns)
       return JOB_RUNS;
     job_kill(job);
     return error_set(error, ERR_TIMEOUT, "the %s command was killed after %g s; %s", job->title,

@@ -84,11 +84,8 @@ static int worker_start(struct firewall_worker *worker, int network, const char 
 static int worker_finish(struct firewall_worker *worker, int64_t deadline_ns, struct error *error) {
   int status = 0;
   for (bool more = worker->pid > 0; more;) {
-    const int64_t left_ms = (deadline_ns - time_monotonic_ns()) / NS_PER_MS;
     struct pollfd ready = {.fd = worker->output, .events = POLLIN};
-    const int count = poll(&ready, 1, left_ms > 0 ? (int)left_ms : 0);
-    if (count < 0 && errno == EINTR)
-      continue;
+    const int count = time_poll_until(&ready, 1, deadline_ns);
     ssize_t got = -1;
     if (count > 0)
       got = read(worker->output, bytes_reserve(&worker->reply, 65536), 65536);
@@ -211,7 +208,7 @@ static int run(struct firewall_job *jobs, size_t count, bool replace, const char
                struct error *error) {
   struct firewall_worker workers[CLUSTER_NODES_MAX];
   struct error first = {0};
-  const int64_t deadline_ns = time_monotonic_ns() + TIMEOUT_MS * NS_PER_MS;
+  const int64_t deadline_ns = time_running_ns() + TIMEOUT_MS * NS_PER_MS;
   for (size_t i = 0; i < count; i++) {
     struct bytes commands = {0};
     jobs[i].rules_found = 0;

@@ -259,7 +259,7 @@ static int send_to_all(const struct process *process, int number) {
 
 int process_signal(struct process *process, int number, struct error *error) {
   if (number == SIGKILL && process->killed_ns == 0)
-    process->killed_ns = time_monotonic_ns();
+    process->killed_ns = time_running_ns();
   if (send_to_all(process, number) == 0)
     return 0;
   return error_set_errno(error, errno == ESRCH ? ERR_NOT_FOUND : ERR_IO,
@@ -268,7 +268,7 @@ int process_signal(struct process *process, int number, struct error *error) {
 
 int process_await_stopped(const struct process *process, int timeout_ms, struct error *error) {
   /* Poll every 1 ms. The kernel announces a stop only through SIGCHLD, which the event loop handles. */
-  const int64_t deadline_ns = time_monotonic_ns() + timeout_ms * NS_PER_MS;
+  const int64_t deadline_ns = time_running_ns() + timeout_ms * NS_PER_MS;
   do {
     siginfo_t info = {0};
     if (waitid(P_PID, (id_t)process->pid, &info, WSTOPPED | WEXITED | WNOHANG | WNOWAIT) != 0)
@@ -278,28 +278,20 @@ int process_await_stopped(const struct process *process, int timeout_ms, struct 
     if (info.si_pid != 0)
       return error_set(error, ERR_NOT_FOUND, "process %d exited before it was stopped", (int)process->pid);
     nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS}, NULL);
-  } while (time_monotonic_ns() < deadline_ns);
+  } while (time_running_ns() < deadline_ns);
   return error_set(error, ERR_TIMEOUT, "process %d did not stop within %d ms", (int)process->pid, timeout_ms);
 }
 
 int process_await_end(const struct process *process, int timeout_ms, struct error *error) {
-  const int64_t deadline_ns = time_monotonic_ns() + timeout_ms * NS_PER_MS;
-  for (;;) {
-    const int64_t left_ms = (deadline_ns - time_monotonic_ns()) / NS_PER_MS;
-    struct pollfd ended = {.fd = process->pidfd, .events = POLLIN};
-    const int count = poll(&ended, 1, left_ms > 0 ? (int)left_ms : 0);
-    if (count > 0)
-      return 0;
-    if (count == 0)
-      return error_set(error, ERR_TIMEOUT, "process %d did not exit within %d ms", (int)process->pid,
-                       timeout_ms);
-    assert(errno == EINTR);
-  }
+  struct pollfd ended = {.fd = process->pidfd, .events = POLLIN};
+  if (time_poll_until(&ended, 1, time_running_ns() + timeout_ms * NS_PER_MS) > 0)
+    return 0;
+  return error_set(error, ERR_TIMEOUT, "process %d did not exit within %d ms", (int)process->pid, timeout_ms);
 }
 
 int process_reap(struct process *process) {
   int wait_status = 0;
-  const int64_t since_ns = process->killed_ns != 0 ? process->killed_ns : time_monotonic_ns();
+  const int64_t since_ns = process->killed_ns != 0 ? process->killed_ns : time_running_ns();
   if (!reap_by(process->pid, since_ns + KILL_TIMEOUT_NS, &wait_status))
     log_warn("process %d has not exited and is left behind", (int)process->pid);
   if (process->reach == REACH_NAMESPACE && WIFEXITED(wait_status) && WEXITSTATUS(wait_status) > 128 &&

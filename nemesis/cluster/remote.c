@@ -116,7 +116,7 @@ static void send_line(struct remote *remote, const char *what, json_t *object) {
   struct bytes line = {0};
   bytes_append_format(&line, "%s\n", text);
   free(text);
-  const int64_t deadline_ns = time_monotonic_ns() + SEND_TIMEOUT_MS * NS_PER_MS;
+  const int64_t deadline_ns = time_running_ns() + SEND_TIMEOUT_MS * NS_PER_MS;
   for (size_t done = 0; done < line.size && !remote->failed;) {
     const ssize_t written = write(remote->to, line.data + done, line.size - done);
     struct pollfd writable = {.fd = remote->to, .events = POLLOUT};
@@ -124,7 +124,7 @@ static void send_line(struct remote *remote, const char *what, json_t *object) {
       done += (size_t)written;
     else if (errno != EAGAIN && errno != EINTR)
       fail(remote, "the connection was closed");
-    else if (time_monotonic_ns() > deadline_ns)
+    else if (time_running_ns() > deadline_ns)
       fail(remote, "sending was blocked for %d s", SEND_TIMEOUT_MS / 1000);
     else
       poll(&writable, 1, 100);
@@ -196,9 +196,8 @@ static void expect_no_answer(struct remote *remote) {
 /* Waits for more input. Returns false at the deadline or if the connection has failed. */
 static bool read_more(struct remote *remote, int64_t deadline_ns) {
   while (!remote->failed) {
-    const int64_t left_ns = deadline_ns - time_monotonic_ns();
     struct pollfd ready = {.fd = remote->from, .events = POLLIN};
-    const int count = poll(&ready, 1, left_ns > 0 ? (int)((left_ns + NS_PER_MS - 1) / NS_PER_MS) : 0);
+    const int count = time_poll_until(&ready, 1, deadline_ns);
     if (count == 0)
       return false;
     const ssize_t got = count > 0 ? read(remote->from, bytes_reserve(&remote->input, 65536), 65536) : -1;
@@ -223,7 +222,7 @@ static int take_error(const struct remote *remote, const json_t *answer, struct 
 }
 
 int remote_finish(struct remote *remote, int64_t id, int timeout_ms, json_t **answer, struct error *error) {
-  const int64_t deadline_ns = time_monotonic_ns() + timeout_ms * NS_PER_MS;
+  const int64_t deadline_ns = time_running_ns() + timeout_ms * NS_PER_MS;
   json_t *response;
   while ((response = take_answer(remote)) == NULL)
     if (!read_more(remote, deadline_ns)) {
@@ -255,7 +254,7 @@ int remote_end_fd(const struct remote *remote) {
 }
 
 int remote_await_end(struct remote *remote, int timeout_ms, struct error *error) {
-  const int64_t deadline_ns = time_monotonic_ns() + timeout_ms * NS_PER_MS;
+  const int64_t deadline_ns = time_running_ns() + timeout_ms * NS_PER_MS;
   expect_no_answer(remote);
   while (!remote->ended && read_more(remote, deadline_ns))
     expect_no_answer(remote);
@@ -283,7 +282,7 @@ int remote_take_end(struct remote *remote, int timeout_ms) {
 /* Waits for the child, and kills it after the timeout. Its pid cannot have been reused, because it has not
  * been reaped. */
 static void end_child(struct remote *remote, int timeout_ms) {
-  if (reap_by(remote->pid, time_monotonic_ns() + timeout_ms * NS_PER_MS, NULL))
+  if (reap_by(remote->pid, time_running_ns() + timeout_ms * NS_PER_MS, NULL))
     return;
   log_warn("%s: the connection did not close in time; killing it", remote->name);
   kill_and_reap(remote->pid, NULL);

@@ -212,7 +212,7 @@ static pid_t clone_init(struct sandbox_start *start) {
  * does not react to that. */
 static bool caller_wait(struct sandbox_start *start, pid_t pid, int signals) {
   int64_t first_signal_ns = 0, deadline_ns = INT64_MAX;
-  while (time_monotonic_ns() < deadline_ns) {
+  while (time_running_ns() < deadline_ns) {
     struct pollfd polls[2 + OUTPUT_RELAYS] = {{.fd = signals, .events = POLLIN},
                                               {.fd = start->report[0], .events = POLLIN}};
     for (size_t i = 0; i < OUTPUT_RELAYS; i++)
@@ -227,13 +227,13 @@ static bool caller_wait(struct sandbox_start *start, pid_t pid, int signals) {
     if (!(polls[0].revents & POLLIN) || read(signals, &info, sizeof info) != sizeof info)
       continue;
     if (first_signal_ns == 0) {
-      first_signal_ns = time_monotonic_ns();
+      first_signal_ns = time_running_ns();
       kill(pid, info.ssi_signo == SIGHUP ? SIGTERM : (int)info.ssi_signo);
       file_drop_stalled_output();
-    } else if (time_monotonic_ns() - first_signal_ns >= FORCE_AFTER_NS && start->lifeline[1] >= 0) {
+    } else if (time_running_ns() - first_signal_ns >= FORCE_AFTER_NS && start->lifeline[1] >= 0) {
       close(start->lifeline[1]);
       start->lifeline[1] = -1;
-      deadline_ns = time_monotonic_ns() + INIT_TIMEOUT_NS;
+      deadline_ns = time_running_ns() + INIT_TIMEOUT_NS;
     }
   }
   return false;
@@ -274,7 +274,7 @@ static int run_started(struct sandbox_start *start, int signals, void (*on_start
     kill(pid, SIGKILL);
   }
   /* The first process of a pid namespace cannot be reaped while another one is stuck. */
-  if (report.error.code != ERR_TIMEOUT && !reap_by(pid, time_monotonic_ns() + INIT_TIMEOUT_NS, NULL))
+  if (report.error.code != ERR_TIMEOUT && !reap_by(pid, time_running_ns() + INIT_TIMEOUT_NS, NULL))
     error_set(&report.error, ERR_TIMEOUT, "SIGKILL did not end the sandbox; pstree -p %d lists its processes",
               (int)pid);
   *status = report.exit_code;

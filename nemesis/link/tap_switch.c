@@ -135,14 +135,13 @@ void tap_switch_close(struct tap_switch *tap_switch) {
 /* Sends a command and waits for its response. Late responses to earlier commands are skipped. */
 static int exchange(struct tap_switch *tap_switch, struct switch_command *command,
                     struct switch_report *report, struct error *error) {
-  const int64_t deadline_ns = time_monotonic_ns() + ANSWER_TIMEOUT_MS * NS_PER_MS;
+  const int64_t deadline_ns = time_running_ns() + ANSWER_TIMEOUT_MS * NS_PER_MS;
   command->number = ++tap_switch->commands;
   report->answers = 0;
   ssize_t size = send(tap_switch->control, command, sizeof *command, MSG_NOSIGNAL | MSG_DONTWAIT);
   while (size > 0 && report->answers != command->number) {
     struct pollfd answered = {.fd = tap_switch->control, .events = POLLIN};
-    const int64_t left_ms = (deadline_ns - time_monotonic_ns()) / NS_PER_MS;
-    const int ready = poll(&answered, 1, left_ms > 0 ? (int)left_ms : 0);
+    const int ready = time_poll_until(&answered, 1, deadline_ns);
     if (ready == 0)
       return error_set(error, ERR_TIMEOUT, "the switch between the nodes did not respond within %d ms",
                        ANSWER_TIMEOUT_MS);

@@ -234,10 +234,10 @@ static const char *why_unread(const struct cluster *cluster) {
 /* Waits until the node uses the clock page, unless it is paused or down. Without this check, a clock fault
  * could be reported as installed while it has no effect. */
 static int await_reader(const struct cluster_node *node, const struct clock_page *page, struct error *error) {
-  const int64_t deadline_ns = time_monotonic_ns() + SHIM_TIMEOUT_NS;
+  const int64_t deadline_ns = time_running_ns() + SHIM_TIMEOUT_NS;
   while (node->state == NODE_RUNNING && !uses_clock_page(node, page) &&
          !cluster_node_has_exited(node->cluster, node->index)) {
-    if (time_monotonic_ns() >= deadline_ns)
+    if (time_running_ns() >= deadline_ns)
       return error_set(error, ERR_UNSUPPORTED, "node %s ignores the injected clock: %s", node->name,
                        why_unread(node->cluster));
     nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS}, NULL);

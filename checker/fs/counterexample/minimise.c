@@ -64,7 +64,7 @@ static bool fails(struct minimiser *minimiser, const bool *definite, uint64_t st
 static void allow_time(struct minimiser *minimiser, int64_t max_ns) {
   const bool shorter = max_ns < minimiser->time_ns && !minimiser->time_is_set;
   const int64_t time_ns = shorter ? max_ns : minimiser->time_ns;
-  minimiser->trial.budget.deadline_ns = time_monotonic_ns() + time_ns;
+  minimiser->trial.budget.deadline_ns = time_running_ns() + time_ns;
 }
 
 /* -- Finding the shortest failing prefix ----------------------------------------------------------------- */
@@ -315,7 +315,7 @@ static bool keep_refuted(struct minimiser *minimiser, bool thoroughly, struct ch
     cut_out(minimiser, minimiser->definite, result);
   } else if (is_solved) {
     const int64_t time_ns = minimiser->time_is_set ? minimiser->time_ns : CORE_TIME_NS;
-    explain_with_core(problem, found->core, found->stuck, thoroughly ? time_monotonic_ns() + time_ns : 0,
+    explain_with_core(problem, found->core, found->stuck, thoroughly ? time_running_ns() + time_ns : 0,
                       result, claim);
   }
   search_result_free(&own);
@@ -378,7 +378,7 @@ static void explain_rest(struct minimiser *minimiser, const struct check_options
   struct search_result found;
   struct problem *problem;
   const bool searched = options->engine != ENGINE_FRONTIER;
-  minimiser->trial.budget.deadline_ns = searched ? INT64_MAX : time_monotonic_ns() + minimiser->time_ns;
+  minimiser->trial.budget.deadline_ns = searched ? INT64_MAX : time_running_ns() + minimiser->time_ns;
   enum search_end end = trial_run(&minimiser->trial, minimiser->treatments, 0, &found, &problem);
   assert(end == SEARCH_IMPOSSIBLE || !searched);
   if (end != SEARCH_IMPOSSIBLE) {

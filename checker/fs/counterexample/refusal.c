@@ -104,7 +104,7 @@ static enum verdict verdict_with(const struct history *past, const bool *all, co
  * NULL. */
 static const struct operation *find_refusal(const struct history *history,
                                             const struct operation *contradicted) {
-  const int64_t end_ns = time_monotonic_ns() + TIME_MAX_NS;
+  const int64_t end_ns = time_running_ns() + TIME_MAX_NS;
   struct refusals refusals;
   find_refusals(history, contradicted, &refusals);
   if (refusals.count == 0)
@@ -116,7 +116,7 @@ static const struct operation *find_refusal(const struct history *history,
   memset(all, true, count + 1);
   /* If `past` were already valid, every rejected operation would appear to explain it. */
   const bool is_invalid = verdict_with(past, all, unknown) == VERDICT_INVALID;
-  for (size_t i = count; is_invalid && i-- > 0 && !found && time_monotonic_ns() < end_ns;) {
+  for (size_t i = count; is_invalid && i-- > 0 && !found && time_running_ns() < end_ns;) {
     unknown[i] = is_refusal(&past->operations[i]);
     if (unknown[i] && verdict_with(past, all, unknown) == VERDICT_VALID)
       found = find_operation(history, past->operations[i].invoke_index);

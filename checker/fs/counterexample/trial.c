@@ -5,7 +5,7 @@
 
 void trial_init(struct trial *trial, const struct failure *failure, int64_t time_ns) {
   *trial = (struct trial){.failure = failure, .versions = true, .end = failure->history->event_count};
-  trial->budget.deadline_ns = time_monotonic_ns() + time_ns;
+  trial->budget.deadline_ns = time_running_ns() + time_ns;
   trial->positions = xmalloc((failure->count + (size_t)1) * sizeof *trial->positions);
   trial->treatments = xmalloc(failure->count + (size_t)1);
 }
@@ -16,7 +16,7 @@ void trial_free(struct trial *trial) {
 }
 
 bool trial_is_over(const struct trial *trial) {
-  return time_monotonic_ns() > trial->budget.deadline_ns;
+  return time_running_ns() > trial->budget.deadline_ns;
 }
 
 bool trial_is_mutation(const struct trial *trial, uint32_t i) {

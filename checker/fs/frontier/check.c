@@ -88,7 +88,7 @@ void frontier_check(const struct history *history, const uint32_t *positions, ui
       verdict->proved = events[i].event;
     if (i % DEADLINE_CHECK_EVENTS != 0)
       continue;
-    late = time_monotonic_ns() > deadline_ns;
+    late = time_running_ns() > deadline_ns;
     if (frontier_bytes(frontier) > verdict->peak_bytes)
       verdict->peak_bytes = frontier_bytes(frontier);
   }

@@ -295,7 +295,7 @@ bool steps_fail_alone(const struct problem *problem, const uint32_t *steps, uint
 }
 
 bool refute_single_inode(const struct problem *problem, const struct search_result *found, int64_t time_ns) {
-  struct refuter *refuter = refuter_new(problem, time_monotonic_ns() + time_ns);
+  struct refuter *refuter = refuter_new(problem, time_running_ns() + time_ns);
   struct refutation refutation;
   bool refuted = false;
   if (blame_find(refuter, found, &refutation)) {

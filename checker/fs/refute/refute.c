@@ -598,5 +598,5 @@ bool refuter_was_lost(const struct refuter *refuter) {
 }
 
 bool refuter_is_over(const struct refuter *refuter) {
-  return time_monotonic_ns() > refuter->deadline_ns;
+  return time_running_ns() > refuter->deadline_ns;
 }

@@ -497,7 +497,7 @@ static bool follow(struct replay_run *run, int64_t deadline_ns) {
     if (run->event % SPACING == 0)
       note_checkpoint(run);
     if (run->event % DEADLINE_CHECK_EVENTS == 0) {
-      if (time_monotonic_ns() > deadline_ns)
+      if (time_running_ns() > deadline_ns)
         return false;
       make_certain(run);
     }

@@ -45,7 +45,7 @@ static void note_bytes(struct budget *budget, uint64_t bytes) {
 
 bool budget_is_spent(struct budget *budget, uint64_t bytes) {
   note_bytes(budget, bytes);
-  return time_monotonic_ns() > budget->deadline_ns ||
+  return time_running_ns() > budget->deadline_ns ||
          (budget->memory_limit > 0 && bytes > budget->memory_limit) ||
          (budget->first_failed != NULL && *budget->first_failed < budget->number);
 }
@@ -70,7 +70,7 @@ static bool walk_turn(struct pass_turns *turns, enum search_pass pass, uint64_t 
 static bool refutation_turn(struct pass_turns *turns, uint64_t work) {
   if (turns->budget->refutes == NULL || work < 2 * turns->refuted_work)
     return false;
-  const int64_t left_ns = turns->budget->deadline_ns - time_monotonic_ns(),
+  const int64_t left_ns = turns->budget->deadline_ns - time_running_ns(),
                 time_ns = (int64_t)(work * NS_OF_WORK);
   turns->refuted_work = work;
   if (turns->budget->refutes(turns->problem, turns->result, time_ns < left_ns ? time_ns : left_ns))

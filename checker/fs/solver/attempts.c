@@ -124,7 +124,7 @@ static int64_t share_of(const struct attempts *attempts, const struct waiting_wi
 static void attempt(struct attempts *attempts, struct solver_window window) {
   if (attempts->result.core != NULL || attempts->limit.work < ATTEMPT_WORK_MIN / 2 ||
       length_of(window) >= attempts->too_long || is_possible(attempts, window) ||
-      time_monotonic_ns() > attempts->limit.deadline_ns)
+      time_running_ns() > attempts->limit.deadline_ns)
     return;
   struct waiting_window *own = place_of(attempts, window);
   const int64_t share = share_of(attempts, own);

@@ -183,7 +183,7 @@ struct window_solver *window_begin(const struct problem *problem, const struct a
 enum sat_end window_continue(struct window_solver *solver, struct solver_limit *limit) {
   enum sat_end end = SAT_GOES_ON;
   while (end == SAT_GOES_ON && limit->work > 0 && sat_bytes(solver->sat) <= limit->bytes &&
-         time_monotonic_ns() <= limit->deadline_ns) {
+         time_running_ns() <= limit->deadline_ns) {
     const uint64_t before = sat_work(solver->sat);
     end = sat_solve(solver->sat, before + LIMIT_CHECK_WORK);
     limit->work -= (int64_t)(sat_work(solver->sat) - before);
@@ -245,7 +245,7 @@ struct core *core_minimise(const struct problem *problem, const struct core *cor
   if (!touches_make(&touches, problem, UINT64_MAX))
     return smallest;
   bool *required = xmalloc(problem->step_count * sizeof *required);
-  for (uint32_t i = core->count; i-- > 0 && time_monotonic_ns() <= deadline_ns;) {
+  for (uint32_t i = core->count; i-- > 0 && time_running_ns() <= deadline_ns;) {
     memset(required, false, problem->step_count * sizeof *required);
     for (uint32_t j = 0; j < smallest->count; j++)
       required[smallest->steps[j]] = true;

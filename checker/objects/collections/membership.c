@@ -104,7 +104,7 @@ static enum order_end place_elements(struct membership *set, struct order_budget
       continue;
     const enum order_end end =
         place_as_invoked(set, first) ? ORDER_FOUND : place_by_search(set, first, true, budget);
-    if (end == ORDER_NONE || (end == ORDER_BUDGET && time_monotonic_ns() > budget->deadline_ns))
+    if (end == ORDER_NONE || (end == ORDER_BUDGET && time_running_ns() > budget->deadline_ns))
       return end;
     set->is_open[first] = end == ORDER_BUDGET;
   }

@@ -105,7 +105,7 @@ static uint32_t list_groups(void *context) {
 
 static bool drop_groups(void *context, uint32_t first, uint32_t end) {
   struct narrowing *narrowing = context;
-  if (time_monotonic_ns() > narrowing->deadline_ns)
+  if (time_running_ns() > narrowing->deadline_ns)
     return false;
   for (uint32_t i = first; i < end; i++)
     narrowing->is_gone[narrowing->list[i]] = true;
@@ -185,7 +185,7 @@ bool narrow_down(const struct object_model *model, const struct object_calls *pa
   struct narrowing narrowing = {.model = model, .part = part, .deadline_ns = deadline_ns};
   if (!begin(&narrowing, memory))
     return false;
-  if (time_monotonic_ns() < deadline_ns)
+  if (time_running_ns() < deadline_ns)
     ddmin(&(struct ddmin_ops){list_groups, drop_groups}, &narrowing);
   if (model->entry->kind != OBJECT_SET)
     drop_blind(&narrowing);

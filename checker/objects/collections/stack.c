@@ -255,7 +255,7 @@ static enum order_end nest(struct stack_spans *all, struct order_budget *budget,
   if (try_both(all, order, &cut))
     return order->calls ? ORDER_FOUND : ORDER_NONE;
   budget->branches++;
-  if (order_budget_is_spent(budget, 0) || time_monotonic_ns() > budget->deadline_ns)
+  if (order_budget_is_spent(budget, 0) || time_running_ns() > budget->deadline_ns)
     return ORDER_BUDGET;
   struct window *off = &all->spans[cut.span].off;
   const struct window whole = *off;

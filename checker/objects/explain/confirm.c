@@ -78,7 +78,7 @@ static uint32_t list_optional(void *context) {
 
 static bool try_without(void *context, uint32_t first, uint32_t end) {
   const struct confirmation *confirmation = context;
-  if (time_monotonic_ns() >= confirmation->deadline_ns)
+  if (time_running_ns() >= confirmation->deadline_ns)
     return false;
   for (uint32_t i = first; i < end; i++)
     confirmation->minimised[confirmation->list[i]] = false;
@@ -124,7 +124,7 @@ static bool find_rebuttals(struct confirmation *confirmation, bool *rebuttals) {
   for (uint32_t i = part->given; i < part->count; i++)
     rebuttals[i] = confirmation->answered[i] && !confirmation->named[i];
   memcpy(confirmation->answered, confirmation->named, part->count);
-  return time_monotonic_ns() < confirmation->deadline_ns;
+  return time_running_ns() < confirmation->deadline_ns;
 }
 
 /* Extends the counterexample. Returns false, and leaves the reason unchanged, if no extension was found. */

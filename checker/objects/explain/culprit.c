@@ -45,7 +45,7 @@ static uint32_t bisect(const struct object_model *model, const struct object_cal
   *before = (struct order){0};
   /* The first `low` - 1 results are linearizable; the first `high` are not. */
   uint32_t low = 0, high = count;
-  for (uint32_t step = 1; low < high && time_monotonic_ns() < deadline_ns; step *= 2) {
+  for (uint32_t step = 1; low < high && time_running_ns() < deadline_ns; step *= 2) {
     struct order order;
     const enum order_end end =
         order_before(model, part, part->calls[answered[next]].complete, is_exact, deadline_ns, &order);

@@ -149,7 +149,7 @@ static void set_kept(const struct support *support, uint32_t first, uint32_t end
 
 static bool leave_out(void *context, uint32_t first, uint32_t end) {
   struct support *support = context;
-  if (time_monotonic_ns() >= support->deadline_ns)
+  if (time_running_ns() >= support->deadline_ns)
     return false;
   set_kept(support, first, end, false);
   const bool enough = support->is_enough(support);
@@ -207,7 +207,7 @@ static bool find_support(struct support *support, uint32_t count) {
       if (support->is_enough(support))
         return true;
     }
-    if (distance >= support->reason->part->count || time_monotonic_ns() > support->deadline_ns)
+    if (distance >= support->reason->part->count || time_running_ns() > support->deadline_ns)
       return false;
   }
 }
@@ -288,7 +288,7 @@ static bool find_short(struct reason *reason, int64_t deadline_ns) {
   reason_sort(reason);
   uint32_t stuck;
   struct object_calls alone = part_of_reason(reason);
-  const bool proved = has_no_order(reason->model, &alone, time_monotonic_ns() + NS_PER_S, &stuck);
+  const bool proved = has_no_order(reason->model, &alone, time_running_ns() + NS_PER_S, &stuck);
   free(alone.calls);
   if (!proved)
     reason_clear(reason);
@@ -379,7 +379,7 @@ static void describe_calls(struct reason *reason, bool *keep) {
 
 static void find_by_search(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
   const struct object_calls *part = reason->part;
-  const int64_t now_ns = time_monotonic_ns();
+  const int64_t now_ns = time_running_ns();
   bool *example = xcalloc(part->count + (size_t)1, sizeof *example);
   bool *proof = xcalloc(part->count + (size_t)1, sizeof *proof);
   const bool has_example =
@@ -429,7 +429,7 @@ static bool find_in_suffix(struct reason *reason, const struct order *before, in
   support.contradicted = reason->stuck;
   support.named[reason->stuck] = support.plain_too = true;
   bool found = false;
-  for (uint32_t size = 4, first = NONE; !found && first > 0 && time_monotonic_ns() < deadline_ns; size *= 2) {
+  for (uint32_t size = 4, first = NONE; !found && first > 0 && time_running_ns() < deadline_ns; size *= 2) {
     first = before->count > size ? before->count - size : 0;
     while (first > 0 && part->calls[before->calls[first]].effect != EFFECT_OVERWRITE)
       first--;
@@ -551,7 +551,7 @@ static void withdraw(struct reason *reason) {
 static void explain_by_subset(struct reason *reason, uint32_t stuck, int64_t deadline_ns) {
   const struct object_model *model = reason->model;
   const struct object_calls *all = reason->part;
-  const bool confirms = time_monotonic_ns() < deadline_ns;
+  const bool confirms = time_running_ns() < deadline_ns;
   const bool tries_front = confirms && stuck > PROOF_MAX; /* A proof would name most calls before `stuck`. */
   find_reason(reason, stuck, tries_front, deadline_ns);
   if (reason->kind == REASON_BY_FRONT) /* The search of the whole prefix has confirmed its culprit. */
@@ -576,9 +576,9 @@ static void explain_by_subset(struct reason *reason, uint32_t stuck, int64_t dea
     }
     free(alone.calls);
   }
-  if (confirms && !reason_confirm(reason, time_monotonic_ns() + CONFIRM_TIME_NS) &&
-      !replace_by_proof(reason, stuck, time_monotonic_ns() + NS_PER_S) &&
-      !explain_by_front(reason, stuck, time_monotonic_ns() + NS_PER_S))
+  if (confirms && !reason_confirm(reason, time_running_ns() + CONFIRM_TIME_NS) &&
+      !replace_by_proof(reason, stuck, time_running_ns() + NS_PER_S) &&
+      !explain_by_front(reason, stuck, time_running_ns() + NS_PER_S))
     withdraw(reason);
 }
 
@@ -609,7 +609,7 @@ void explain_calls(const struct object_model *model, const struct history *histo
   isolate_element(reason, &all);
   if (!model->accumulates) {
     explain_by_subset(reason, reason->stuck, deadline_ns);
-  } else if (time_monotonic_ns() >= deadline_ns || !explain_by_window(reason, deadline_ns + WINDOW_TIME_NS)) {
+  } else if (time_running_ns() >= deadline_ns || !explain_by_window(reason, deadline_ns + WINDOW_TIME_NS)) {
     reason_name_contradicted(reason, stuck);
     withdraw(reason);
     reason_append(reason, "; the search ended at ");

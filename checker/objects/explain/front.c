@@ -159,7 +159,7 @@ static void set_kept(const struct front *front, uint32_t first, uint32_t end, bo
 
 static bool leave_out(void *context, uint32_t first, uint32_t end) {
   const struct front *front = context;
-  if (time_monotonic_ns() >= front->deadline_ns)
+  if (time_running_ns() >= front->deadline_ns)
     return false;
   set_kept(front, first, end, false);
   const bool holds = is_example(front);
@@ -188,7 +188,7 @@ static bool find_example(struct front *front) {
     keep_remainder(front, first);
     if (is_example(front))
       break;
-    if (first == 0 || time_monotonic_ns() >= front->deadline_ns)
+    if (first == 0 || time_running_ns() >= front->deadline_ns)
       return false;
   }
   ddmin(&(struct ddmin_ops){list_optional, leave_out}, front);

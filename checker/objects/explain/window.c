@@ -162,7 +162,7 @@ static bool has_no_order(const struct window *window) {
 
 static bool drop_reads(void *context, uint32_t first, uint32_t end) {
   const struct window *window = context;
-  if (time_monotonic_ns() >= window->budget.deadline_ns)
+  if (time_running_ns() >= window->budget.deadline_ns)
     return false;
   for (uint32_t i = first; i < end; i++)
     window->keep[window->reads[i]] = false;
@@ -322,7 +322,7 @@ bool explain_by_window(struct reason *reason, int64_t deadline_ns) {
     free(window.order.calls);
     return false;
   }
-  window.budget.deadline_ns = time_monotonic_ns() + NS_PER_S;
+  window.budget.deadline_ns = time_running_ns() + NS_PER_S;
   window.past = calls_before(part, part->calls[window.culprit].complete + 1);
   window.keep = xcalloc(part->count, sizeof *window.keep);
   window.reads = xmalloc(part->count * sizeof *window.reads);

@@ -45,7 +45,7 @@ struct reachable reachable_find(const struct object_calls *part, uint32_t event,
     for (size = 1; size < most && i + size < count && steps[i + size] == steps[i];)
       size++;
     if (totals.count > RANGES_MAX || 3 * totals.count * sizeof *totals.ranges > budget->memory_limit ||
-        time_monotonic_ns() > budget->deadline_ns)
+        time_running_ns() > budget->deadline_ns)
       totals.count = 0;
     else
       allow_step(&totals, (total)size * steps[i]);

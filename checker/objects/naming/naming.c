@@ -97,9 +97,9 @@ static enum order_end search_past(const struct naming *naming, uint32_t revived,
 static void remark_failure(const struct naming *naming, struct diagnosis *diagnosis) {
   const struct function *functions = naming->reason->model->entry->functions;
   const struct call *calls = naming->part->calls;
-  const int64_t deadline_ns = time_monotonic_ns() + NS_PER_S;
+  const int64_t deadline_ns = time_running_ns() + NS_PER_S;
   for (uint32_t i = naming->part->count, tried = 0;
-       functions && i-- > 0 && tried < FAILURES_MAX && time_monotonic_ns() < deadline_ns;) {
+       functions && i-- > 0 && tried < FAILURES_MAX && time_running_ns() < deadline_ns;) {
     if (!call_is_void(&calls[i]) || functions[calls[i].function].effect == EFFECT_NONE ||
         calls[i].invoke > calls[naming->blamed].complete)
       continue;
@@ -123,7 +123,7 @@ static bool holds_with(const struct reason *reason, uint32_t operation) {
   struct object_calls calls = subset_make(reason->part, keep);
   uint32_t stuck;
   const bool holds =
-      subset_search(reason->model, &calls, time_monotonic_ns() + NS_PER_S, &stuck) == ORDER_NONE &&
+      subset_search(reason->model, &calls, time_running_ns() + NS_PER_S, &stuck) == ORDER_NONE &&
       (reason->kind != REASON_SHORT || reason->history->operations[operation].outcome == OUTCOME_INFO ||
        subset_gives_reason(reason, &calls));
   free(calls.calls);

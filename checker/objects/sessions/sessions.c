@@ -46,7 +46,7 @@ int sessions_validate(const struct history *history, const struct objects *objec
 static bool find_stronger_order(const struct object_model *model, struct object_calls *part,
                                 struct session_steps steps, struct order_budget *budget,
                                 struct order *order) {
-  const int64_t deadline_ns = budget->deadline_ns, quarter_ns = (deadline_ns - time_monotonic_ns()) / 4;
+  const int64_t deadline_ns = budget->deadline_ns, quarter_ns = (deadline_ns - time_running_ns()) / 4;
   budget->deadline_ns -= 3 * quarter_ns;
   bool is_found = order_find(model, part, budget, order) == ORDER_FOUND;
   if (!is_found && !steps.is_ordered) {

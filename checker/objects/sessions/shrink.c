@@ -63,7 +63,7 @@ static bool restore_observed(struct step_shrinking *shrinking, const struct grou
   for (uint32_t i = 0; i < steps->count; i++)
     if (shrinking->trial[i])
       pending[count++] = i;
-  while (count > 0 && (count % 256 != 0 || time_monotonic_ns() < shrinking->deadline_ns)) {
+  while (count > 0 && (count % 256 != 0 || time_running_ns() < shrinking->deadline_ns)) {
     const uint32_t at = pending[--count];
     const struct session_step *reader = &steps->all[at];
     const bool is_exact = reader->expects == EXPECTS_EQUAL;
@@ -100,7 +100,7 @@ static bool is_refuted(const struct step_shrinking *shrinking, const bool *keep)
 static bool drop_steps(void *context, uint32_t first, uint32_t end) {
   struct step_shrinking *shrinking = context;
   const struct session_steps *steps = &shrinking->steps;
-  if (time_monotonic_ns() >= shrinking->deadline_ns)
+  if (time_running_ns() >= shrinking->deadline_ns)
     return false;
   memcpy(shrinking->trial, shrinking->keep, steps->count);
   memset(shrinking->trial + steps->count - end, false, end - first);

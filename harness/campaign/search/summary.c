@@ -418,7 +418,8 @@ json_t *search_summary(const struct search *search) {
       summary, json_pack("{s:s?, s:o, s:b, s:i, s:I, s:f, s:o, s:o, s:o, s:o, s:O, s:O}", "verdict", verdict,
                          "sentence", take_text(&sentence), "interrupted", !search->is_finished, "not_run", 0,
                          "inconclusive", (json_int_t)search->inconclusive, "seconds",
-                         search->is_merged ? search->merged_seconds : time_seconds_since(search->began_ns),
+                         search->is_merged ? search->merged_seconds
+                                           : (double)(time_monotonic_ns() - search->began_ns) / 1e9,
                          "findings", findings_json(search), "situations", situations, "faults",
                          faults_json(pool), "faults_excluded", take_text(&list), "settings",
                          search->tried_settings, "failed_variations", search->failed_variations));

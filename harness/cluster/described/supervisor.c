@@ -105,7 +105,7 @@ static void on_setup_ended(struct child *child) {
     close_when_idle(supervisor);
   else if (child->exit_status == 0 && child->term_signal == 0)
     finish(supervisor, NULL);
-  else if (time_monotonic_ns() - supervisor->began_ns > supervisor->setup_limit_ns)
+  else if (time_running_ns() - supervisor->began_ns > supervisor->setup_limit_ns)
     fail_setup(supervisor);
   else if (supervisor->attempt_killed)
     supervisor->attempt_limit_ns *= 2;
@@ -126,7 +126,7 @@ static void run_setup(struct supervisor *supervisor) {
   struct words command = system_client_command(options->system, options->system->setup, supervisor->addresses,
                                                cluster_serving_nodes(options->cluster), 0);
   struct error error = {0};
-  supervisor->attempt_ns = time_monotonic_ns();
+  supervisor->attempt_ns = time_running_ns();
   supervisor->attempt_killed = false;
   supervisor->setup =
       (struct child){.name = "setup", .context = supervisor, .line = on_setup_line, .ended = on_setup_ended};
@@ -253,7 +253,7 @@ static void update_transfer(struct supervisor *supervisor) {
 
 static void on_tick(uv_timer_t *timer) {
   struct supervisor *supervisor = timer->data;
-  const int64_t now_ns = time_monotonic_ns();
+  const int64_t now_ns = time_running_ns();
   if (supervisor->options.nemesis && now_ns - supervisor->revived_ns >= REVIVE_NS) {
     supervisor->revived_ns = now_ns;
     nemesis_revive(supervisor->options.nemesis);
@@ -292,7 +292,7 @@ static int supervisor_open(const struct node_options *options, void **state, str
   (void)error;
   struct supervisor *supervisor = xcalloc(1, sizeof *supervisor);
   *supervisor = (struct supervisor){
-      .options = *options, .began_ns = time_monotonic_ns(), .primary = -1, .leaders = json_object()};
+      .options = *options, .began_ns = time_running_ns(), .primary = -1, .leaders = json_object()};
   const int64_t setup_ns = options->system->setup_ns;
   supervisor->setup_limit_ns = supervisor_setup_limit_ns(options->system);
   supervisor->attempt_limit_ns = setup_ns > 0 ? setup_ns : system_scale_ns(options->system, FIRST_ATTEMPT_NS);

@@ -71,7 +71,7 @@ static void start_transfer(struct leader_transfer *transfer, size_t from, size_t
     transfer->adapter = adapter_open_questions(transfer->loop, transfer->system, transfer->addresses,
                                                cluster_size(transfer->cluster), within_ns);
   transfer->from = from;
-  transfer->deadline_ns = time_monotonic_ns() + within_ns;
+  transfer->deadline_ns = time_running_ns() + within_ns;
   transfer->clients[from] = (struct transfer_client){transfer, true};
   adapter_submit(transfer->adapter, from, &request, on_reply, &transfer->clients[from]);
 }
@@ -106,7 +106,7 @@ void transfer_note_primary(struct leader_transfer *transfer, int primary) {
   snprintf(why, sizeof why, "%s is still the primary", cluster_node_name(transfer->cluster, transfer->from));
   if (primary >= 0 && primary != (int)transfer->from)
     end(transfer, true, NULL);
-  else if (time_monotonic_ns() >= transfer->deadline_ns)
+  else if (time_running_ns() >= transfer->deadline_ns)
     end(transfer, false, primary < 0 ? "there is no primary" : why);
 }
 

@@ -144,6 +144,7 @@ static void listen_to_input(struct host *host) {
 
 static int host_run(void *context) {
   const struct nemesis_settings *settings = context;
+  time_watch_stalls();
   struct host host = {.settings = settings};
   struct nemesis_options nemesis = settings->nemesis;
   nemesis.report_unavailable = settings->required != NULL;

@@ -182,7 +182,7 @@ static void comparison_round_over(struct observer *observer) {
   struct replica_report *report = &comparison->report;
   if (!same_index(observer)) {
     comparison->with_hash = false;
-    if (time_monotonic_ns() >= comparison->deadline_ns)
+    if (time_running_ns() >= comparison->deadline_ns)
       comparison_end(observer);
     return;
   }
@@ -296,8 +296,7 @@ static void observer_ask_members(void *state, size_t node, const struct members_
 static void observer_compare(void *state, int64_t timeout_ns) {
   struct observer *observer = state;
   assert(!observer->comparison.running);
-  observer->comparison =
-      (struct comparison){.running = true, .deadline_ns = time_monotonic_ns() + timeout_ns};
+  observer->comparison = (struct comparison){.running = true, .deadline_ns = time_running_ns() + timeout_ns};
 }
 
 static void part_closed(void *owner) {
