@@ -43,9 +43,10 @@ target_link_libraries(nemesis-test PUBLIC test-scratch-directory assay-nemesis P
 add_executable(assay-echo-node test/echo_node.c test/questions.c)
 set_target_properties(assay-echo-node PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 add_executable(assay-clock-reader test/clock_reader.c)
+add_executable(assay-clock-calls test/clock_calls.c)
 add_executable(assay-clock-waits test/clock_waits.c)
 target_link_libraries(assay-clock-waits PRIVATE Threads::Threads)
-set_target_properties(assay-clock-reader assay-clock-waits PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+set_target_properties(assay-clock-calls assay-clock-reader assay-clock-waits PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 # The recording cluster comes first, so the linker prefers its functions to those of the library.
 assay_test(nemesis-parameters inject/test/parameters_test.c inject/test/recording_cluster.c
            LINK assay-nemesis -Wl,--allow-multiple-definition)
@@ -78,7 +79,7 @@ assay_suite_test(nemesis-link-netem nemesis-link link_netem)
 add_executable(assay-agent-here test/agent_here.c)
 target_link_libraries(assay-agent-here PRIVATE assay-nemesis)
 set_target_properties(assay-agent-here PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
-add_dependencies(nemesis-test assay-echo-node assay-clock-reader assay-clock-waits assay-agent-here)
+add_dependencies(nemesis-test assay-echo-node assay-clock-calls assay-clock-reader assay-clock-waits assay-agent-here)
 
 # Measures the throughput and latency of links. ci/tools/acceptance runs it.
 add_executable(assay-link-bench link/bench.c)

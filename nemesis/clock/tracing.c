@@ -135,7 +135,7 @@ int clock_tracer_expect_drift(const struct clock_tracer *tracer, struct error *e
 const char *clock_tracer_refusal(const struct clock_page *page) {
   switch (atomic_load(&page->refusal)) {
   case REFUSAL_IO_URING:
-    return "it uses io_uring, whose deadlines the clock tracer cannot convert: turn io_uring off in the server";
+    return "it may wait through io_uring, whose timeouts the clock tracer cannot convert: turn io_uring off in the server";
   case REFUSAL_MEMORY:
     return "it hides its memory from the clock tracer (PR_SET_DUMPABLE): use the netns provider, or run as root";
   case REFUSAL_FILTER:

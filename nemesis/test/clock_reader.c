@@ -5,7 +5,7 @@
  *   interrupt      lets a signal end a sleep of an hour, and prints the seconds left, or -1
  *   timer          arms a timer for an hour, and prints the seconds left
  *   listen         listens on a port of the loopback interface, and prints it
- *   uring, hide    set up io_uring or make the process undumpable; print 1 after a success
+ *   hide           makes the process undumpable, and prints 1 after a success
  *
  * It takes the true time from CLOCK_MONOTONIC_RAW, which the shim does not change. */
 #include <errno.h>
@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
@@ -94,8 +93,6 @@ int main(void) {
       printf("%u\n", alarm(3600) == 0 ? alarm(0) : 0);
     else if (strcmp(line, "listen\n") == 0)
       printf("%d\n", listen_anywhere());
-    else if (strcmp(line, "uring\n") == 0)
-      printf("%d\n", syscall(SYS_io_uring_setup, 1, (long[15]){0}) >= 0);
     else if (strcmp(line, "hide\n") == 0)
       printf("%d\n", prctl(PR_SET_DUMPABLE, 0) == 0);
     else

@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 #include <errno.h>
 #include <math.h>
+#include <poll.h>
 #include <sys/wait.h>
 
 #include "nemesis/clock/host_clock.h"
@@ -24,6 +25,7 @@ struct clock_watch {
   pid_t pid;
   FILE *to, *from;
   const char *wait_ms, *ways; /* If set, the program is assay-clock-waits and these are its arguments. */
+  const char *program;        /* If set, it replaces assay-clock-reader. */
   const char *script;         /* If set, a shell with the shim runs it, with the program as $0. */
 };
 
@@ -51,7 +53,7 @@ static void become_reader(const struct clock_watch *watch, const char *program, 
 static void watch_start(struct clock_watch *watch) {
   struct error error = {0};
   cr_assert_eq(clock_shim_open(&watch->shim, watch->directory, &error), 0, "%s", error.message);
-  char *program = test_program(watch->ways ? "assay-clock-waits" : "assay-clock-reader"),
+  char *program = test_program(watch->ways ? "assay-clock-waits" : watch->program ?: "assay-clock-reader"),
        *page = page_path(watch->directory);
   char **environment = clock_environment("LD_PRELOAD", watch->shim.path, page);
   if (TRACED && watch->tracer.pid == 0)
@@ -373,6 +375,79 @@ Test(clock, a_watch_finds_the_sockets_of_a_reader) {
   watch_free(&watch);
 }
 
+/* -- Interruptions. With the shim, no tracer is present, so that build shows what Linux does. -- */
+
+static struct clock_watch calls_new(const char *script) {
+  struct clock_watch watch = page_new();
+  watch.program = "assay-clock-calls";
+  watch.script = script;
+  watch_start(&watch);
+  cr_assert(ask(&watch, "ready"));
+  return watch;
+}
+
+static bool has_answered(const struct clock_watch *watch, int timeout_ms) {
+  return poll(&(struct pollfd){fileno(watch->from), POLLIN}, 1, timeout_ms) > 0;
+}
+
+Test(clock, ignored_signals_and_drifts_cut_no_transfer_short) {
+  struct clock_watch watch = calls_new(NULL);
+  send_command(&watch, "transfers");
+  for (int i = 0; !has_answered(&watch, 1); i++) {
+    kill(watch.pid, SIGWINCH);
+    if (i % 4 == 0 && watch.tracer.pid != 0)
+      cr_assert_eq(clock_tracer_expect_drift(&watch.tracer, NULL), 0);
+  }
+  cr_expect_eq(number(&watch), 0);
+  watch_free(&watch);
+}
+
+static void await_state(pid_t pid, const char *states) {
+  char path[32], state = '?';
+  snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+  while (!strchr(states, state)) {
+    FILE *file = fopen(path, "re");
+    cr_assert_eq(fscanf(file, "%*d %*s %c", &state), 1);
+    fclose(file);
+    usleep(1000);
+  }
+}
+
+/* Returns once the program sleeps in the call that the command makes. */
+static void block(struct clock_watch *watch, const char *command) {
+  cr_assert_eq(ask(watch, command), 1);
+  await_state(watch->pid, "S");
+}
+
+Test(clock, a_pause_or_a_handler_interrupts_a_call) {
+  static const struct {
+    const char *command;
+    int64_t result;
+  } calls[] = {
+      {"block epoll", -EINTR}, {"block timed-epoll", -EINTR}, {"block socket", -EINTR}, {"block half", 4}};
+  struct clock_watch watch = calls_new(NULL);
+  for (int variant = 0; variant < 8; variant++) {
+    const bool by_pause = variant & 1, was_woken = variant & 2;
+    set(&watch, 0, variant & 4 ? 1.5 : 1);
+    for (size_t i = 0; i < ARRAY_SIZE(calls); i++) {
+      block(&watch, calls[i].command);
+      if (was_woken) {
+        kill(watch.pid, SIGWINCH);
+        cr_assert_not(has_answered(&watch, 20), "%s, variant %d", calls[i].command, variant);
+        await_state(watch.pid, "S");
+      }
+      kill(watch.pid, by_pause ? SIGSTOP : SIGUSR1);
+      if (by_pause) {
+        cr_assert_eq(waitpid(watch.pid, NULL, WUNTRACED), watch.pid);
+        kill(watch.pid, SIGCONT);
+      }
+      cr_assert(has_answered(&watch, 20000), "%s, variant %d", calls[i].command, variant);
+      cr_expect_eq(number(&watch), calls[i].result, "%s, variant %d", calls[i].command, variant);
+    }
+  }
+  watch_free(&watch);
+}
+
 #if TRACED
 /* -- What only the tracer does -- */
 
@@ -383,17 +458,22 @@ Test(clock, waits_that_began_before_the_fault_follow_it) {
   watch_free(&watch);
 }
 
-Test(clock, waits_keep_their_deadlines_across_pauses_and_ignored_signals) {
+/* Sends two signals in turn, three times. */
+static void check_waits_under(const char *ways, int first, int second) {
   struct clock_watch watch = page_new();
   set_line(&watch, -HOUR_NS, 0, 1e-4);
-  start_waits(&watch, "200", "calls");
-  const int signals[] = {SIGWINCH, SIGSTOP, SIGCONT};
-  for (size_t i = 0; i < 3 * ARRAY_SIZE(signals); i++) {
-    kill(-watch.pid, signals[i % ARRAY_SIZE(signals)]);
+  start_waits(&watch, "200", ways);
+  for (int i = 0; i < 6; i++) {
+    kill(-watch.pid, i % 2 == 0 ? first : second);
     usleep(20000);
   }
   set(&watch, 0, 1);
   watch_free(&watch);
+}
+
+Test(clock, waits_keep_their_deadlines_across_pauses_and_ignored_signals) {
+  check_waits_under("calls", SIGWINCH, SIGCONT);
+  check_waits_under("restarted", SIGSTOP, SIGCONT);
 }
 
 static bool is_traced(pid_t pid) {
@@ -436,12 +516,29 @@ Test(clock, a_server_with_the_shim_is_released) {
   watch_free(&watch);
 }
 
-Test(clock, io_uring_is_refused) {
-  struct clock_watch watch = watch_new();
-  cr_expect_null(clock_tracer_refusal(watch.page));
-  const bool has_ring = ask(&watch, "uring");
-  cr_expect_eq(watch.page->refusal, has_ring ? REFUSAL_IO_URING : REFUSAL_NONE);
+Test(clock, a_release_cuts_no_transfer_short) {
+  struct clock_watch watch = calls_new("exec \"$0\"");
+  const int port = (int)ask(&watch, "listen");
+  block(&watch, "block slow");
+  cr_expect(is_traced(watch.pid));
+  watch.page->port = port;
+  cr_expect_eq(number(&watch), 8);
+  while (is_traced(watch.pid))
+    usleep(1000);
   watch_free(&watch);
+}
+
+Test(clock, io_uring_is_refused_only_with_a_timeout) {
+  const char *const commands[] = {"uring idle", "uring plain", "uring request", "uring wait"};
+  for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+    struct clock_watch watch = page_new();
+    watch.program = "assay-clock-calls";
+    watch_start(&watch);
+    const bool has_ring = ask(&watch, commands[i]);
+    cr_expect_eq(watch.page->refusal, has_ring && i >= 2 ? REFUSAL_IO_URING : REFUSAL_NONE, "%s",
+                 commands[i]);
+    watch_free(&watch);
+  }
 }
 
 Test(clock, a_program_that_hides_its_memory_is_skewed_or_refused) {

@@ -1,7 +1,9 @@
 /* clock_waits.c: waits in every way that Linux offers, each in a process of its own, and checks that no wait
  * ends before its deadline by the process's own clock and that each one ends at all.
  *
- *   assay-clock-waits MILLISECONDS all|timers|calls
+ *   assay-clock-waits MILLISECONDS all|timers|calls|restarted
+ *
+ * `restarted` selects the calls that go on after a pause. The others then fail with EINTR.
  *
  * Prints "waiting" once all processes are blocked. Exits with 1 and names the ways that failed on stderr. */
 #include <errno.h>
@@ -298,19 +300,22 @@ static const struct way {
   bool (*wait)(int v);
   int first, last; /* Range of variants. */
   int clocks;
-  bool is_timer;
+  bool is_timer, ends_at_pause;
 } ways[] = {
     {"by_sleep", by_sleep, 0, 3, WALL, false},
     {"by_sleep", by_sleep, 4, 7, ALL, false},
-    {"by_poll", by_poll, 0, 10, WALL, false},
+    {"by_poll", by_poll, 0, 4, WALL, false},
+    {"by_poll", by_poll, 5, 7, WALL, false, true},
+    {"by_poll", by_poll, 8, 9, WALL, false},
+    {"by_poll", by_poll, 10, 10, WALL, false, true},
     {"by_condition", by_condition, 0, 1, BOTH, false},
     {"by_c11", by_c11, 0, 1, WALL, false},
     {"by_lock", by_lock, 0, 4, WALL, false},
     {"by_lock", by_lock, 5, 9, BOTH, false},
     {"by_futex", by_futex, 0, 3, BOTH, false},
     {"by_queue", by_queue, 0, 2, WALL, false},
-    {"by_semaphore_set", by_semaphore_set, 0, 1, WALL, false},
-    {"by_signal", by_signal, 0, 1, WALL, false},
+    {"by_semaphore_set", by_semaphore_set, 0, 1, WALL, false, true},
+    {"by_signal", by_signal, 0, 1, WALL, false, true},
     {"by_timerfd", by_timerfd, 0, 3, BOTH | 1 << CLOCK_BOOTTIME, true},
     {"by_posix_timer", by_posix_timer, 0, 3, ALL, true},
     {"by_alarm", by_alarm, 0, 1, WALL, true},
@@ -353,6 +358,12 @@ static bool is_blocked(pid_t pid) {
   return state == 'S' || state == 'Z';
 }
 
+static bool is_selected(const struct way *way, const char *selection) {
+  if (strcmp(selection, "restarted") == 0)
+    return !way->is_timer && !way->ends_at_pause;
+  return strcmp(selection, way->is_timer ? "calls" : "timers") != 0;
+}
+
 int main(int argc, char **argv) {
   int sockets[2];
   if (argc != 3 || socketpair(AF_UNIX, SOCK_STREAM, 0, sockets) != 0)
@@ -363,7 +374,7 @@ int main(int argc, char **argv) {
   for (const struct way *way = ways; way < ways + sizeof ways / sizeof *ways; way++)
     for (int v = way->first; v <= way->last; v++)
       for (clockid_t clock = 0; clock <= CLOCK_TAI; clock++)
-        if (way->clocks & 1 << clock && strcmp(argv[2], way->is_timer ? "calls" : "timers") != 0)
+        if (way->clocks & 1 << clock && is_selected(way, argv[2]))
           start(way, v, clock);
   for (size_t i = 0; i < child_count; i++)
     while (!is_blocked(children[i].pid))
@@ -376,7 +387,7 @@ int main(int argc, char **argv) {
   close(sockets[1]);
   setsockopt(sockets[0], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){.tv_sec = GIVE_UP_S},
              sizeof(struct timeval));
-  const bool all_ended = read(sockets[0], &byte, 1) == 0;
+  const bool all_ended = TEMP_FAILURE_RETRY(read(sockets[0], &byte, 1)) == 0;
   bool failed = false;
   for (size_t i = 0; i < child_count; i++) {
     int status = 0;

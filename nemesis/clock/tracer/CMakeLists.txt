@@ -10,6 +10,7 @@ add_custom_command(OUTPUT ${image} DEPENDS assay-vdso embed.cmake
   COMMAND ${CMAKE_COMMAND} -DFILE=$<TARGET_FILE:assay-vdso> -DOUT=${image} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake VERBATIM)
 
 # clock_tracer_start() expects it in lib/assay, next to bin.
-add_executable(assay-clock-tracer main.c exec.c filter.c readers.c timers.c tracee.c waits.c ../program.c ../skew.c ../timed_call.c ${image})
+add_executable(assay-clock-tracer main.c exec.c filter.c interruptions.c readers.c rings.c timers.c tracee.c transfers.c waits.c
+  ../program.c ../skew.c ../timed_call.c ${image})
 target_link_libraries(assay-clock-tracer PRIVATE assay-base ${CMAKE_DL_LIBS})
 set_target_properties(assay-clock-tracer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/assay)

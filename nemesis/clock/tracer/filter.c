@@ -56,7 +56,7 @@ static void add_wait(struct filter *filter, const struct timed_call *call) {
 
 unsigned short filter_build(struct sock_filter rules[FILTER_RULES_MAX]) {
   static const long others[] = {SYS_gettimeofday, SYS_time, SYS_alarm, SYS_restart_syscall,
-                                SYS_io_uring_setup};
+                                SYS_io_uring_enter};
   struct filter filter = {rules, 0};
   uint32_t skewed = 0;
   for (clockid_t clock = 0; clock <= CLOCK_TAI; clock++)

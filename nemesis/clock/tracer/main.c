@@ -7,7 +7,7 @@
  * The tracer follows a node's processes with ptrace(2). At each exec it leaves the program to the shim, or
  * replaces its vDSO and installs a seccomp filter (exec.c). The filter stops the program at timed waits
  * (waits.c), timers (timers.c) and system calls that read a clock (readers.c). A program with the shim is
- * followed only until it turns out to be the server.
+ * followed only until it turns out to be the server. No program notices these stops (interruptions.c).
  *
  * The tracer is outside the node's namespaces and process group, so pauses and kills do not affect it. It
  * never blocks on one thread: each stop advances that thread's `phase`. */
@@ -110,8 +110,8 @@ static void at_filter(struct thread *thread, struct call *call) {
     waits_begin(thread, call);
   else if (call->number == SYS_clock_gettime || call->number == SYS_gettimeofday || call->number == SYS_time)
     readers_answer(thread, call);
-  else if (call->number == SYS_io_uring_setup)
-    thread->phase = PHASE_IO_URING;
+  else if (call->number == SYS_io_uring_enter)
+    rings_inspect(thread, call);
   else if (timers_is_call(call->number))
     timers_begin(thread, call);
 }
@@ -131,9 +131,9 @@ static void at_end_of_call(struct thread *thread, struct call *call) {
   } else if (phase == PHASE_TIMER) {
     timers_end(thread, call);
   } else if (phase == PHASE_REARM) {
-    timers_end_rearming(thread);
-  } else if (phase == PHASE_IO_URING && call->result >= 0) {
-    skew_page->refusal = REFUSAL_IO_URING;
+    call_repeat(thread, thread->saved);
+  } else if (thread->transfer.is_active) {
+    transfers_continue(thread, call);
   }
 }
 
@@ -147,20 +147,10 @@ static void at_syscall(struct thread *thread, struct call *call) {
     timers_begin_rearming(thread, call);
 }
 
-/* The tracer's interrupts and ignored signals, which wake only a traced thread, must not cause EINTR. */
-static void at_interruption(struct thread *thread, struct call *call) {
-  if (waits_is_last(thread, call)) {
-    if (thread->wait.due_ns != 0)
-      waits_end(thread, call);
-  } else if (call->number >= 0 && call->number != SYS_close && call->result == -EINTR) {
-    call->result = -ERESTARTNOHAND;
-    call_set(thread, call);
-  }
-}
-
 static void at_stop(pid_t tid, int wait_status) {
   const int event = wait_status >> 16, number = WSTOPSIG(wait_status);
   const bool is_signal = event == 0 && number != SYSCALL_STOP;
+  const bool is_pause = event == PTRACE_EVENT_STOP && number != SIGTRAP;
   unsigned long former = 0;
   if (event == PTRACE_EVENT_EXEC && trace(PTRACE_GETEVENTMSG, tid, 0, (long)&former) == 0)
     remove_thread((pid_t)former); /* Any thread may exec, and takes the id of its process. */
@@ -176,15 +166,18 @@ static void at_stop(pid_t tid, int wait_status) {
     at_filter(thread, &call);
   else if (number == SYSCALL_STOP)
     at_syscall(thread, &call);
+  else if (is_pause)
+    interruptions_show_pause(thread, &call);
   else if (is_signal || event == PTRACE_EVENT_STOP)
-    at_interruption(thread, &call);
+    interruptions_hide(thread, &call, is_signal ? number : 0);
 
-  const bool stops_at_calls = thread->phase != PHASE_NONE || thread->has_stale_timer;
-  if (thread->is_leaving) {
+  const bool stops_at_calls =
+      thread->phase != PHASE_NONE || thread->has_stale_timer || thread->transfer.is_active;
+  if (thread->is_leaving && !thread->transfer.is_active) {
     assert(!thread->is_filtered && !stops_at_calls);
     trace(PTRACE_DETACH, tid, 0, is_signal ? number : 0);
     remove_thread(tid);
-  } else if (event == PTRACE_EVENT_STOP && number != SIGTRAP) { /* A pause, which only SIGCONT ends */
+  } else if (is_pause) { /* Only SIGCONT ends it. */
     trace(PTRACE_LISTEN, tid, 0, 0);
   } else {
     trace(stops_at_calls ? PTRACE_SYSCALL : PTRACE_CONT, tid, 0, is_signal ? number : 0);

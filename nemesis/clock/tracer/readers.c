@@ -2,9 +2,9 @@
  * read it. It follows the rules of shim_reader.c, but must look at the process from outside. */
 #include <assert.h>
 #include <dirent.h>
-#include <netinet/tcp.h>
 #include <unistd.h>
 
+#include "base/process/sockets.h"
 #include "nemesis/clock/tracer/tracer.h"
 #include "nemesis/clock/tracer/vdso.h"
 
@@ -28,40 +28,27 @@ static void find_sockets(pid_t tid, struct hash_table *sockets) {
   closedir(descriptors);
 }
 
-/* Returns the flags that a line of /proc/net/TABLE gives to the socket whose inode it stores. */
-static unsigned classify_line(const char *line, unsigned long *inode) {
-  unsigned port, state;
-  char name;
-  if (sscanf(line, "%*d: %*[0-9A-F]:%x %*[0-9A-F]:%*x %x %*s %*s %*s %*s %*s %lu", &port, &state, inode) ==
-      3) {
-    if ((int)port == skew_page->port)
-      return READERS_ALL;
-    return state == TCP_LISTEN ? READER_LISTENS : 0;
-  }
-  /* A Unix socket has a name if it listens or was accepted. */
-  return sscanf(line, "%*x: %*x %*x %*x %*x %*x %lu %c", inode, &name) == 2 ? READER_LISTENS : 0;
+static unsigned flags_of(const struct socket_entry *socket) {
+  if (socket->kind != SOCKET_UNIX && socket->port == skew_page->port)
+    return READERS_ALL;
+  return socket->kind == SOCKET_LISTENER || socket->has_name ? READER_LISTENS : 0;
 }
 
 unsigned readers_classify(pid_t tid) {
-  static const char *const tables[] = {"tcp", "tcp6", "udp", "udp6", "unix"};
-  struct hash_table sockets = {0};
-  find_sockets(tid, &sockets);
-  assert(sockets.count == 0 || sockets.slots);
-  unsigned found = sockets.count > 0 ? READER_HAS_SOCKET : 0;
-  for (size_t i = 0; i < ARRAY_SIZE(tables) && found != 0 && found != READERS_ALL; i++) {
-    char line[512];
-    snprintf(line, sizeof line, "/proc/%d/net/%s", (int)tid, tables[i]);
-    FILE *file = fopen(line, "re");
-    while (file && found != READERS_ALL && fgets(line, sizeof line, file)) {
-      unsigned long inode = 0;
-      const unsigned flags = classify_line(line, &inode);
-      if (hash_table_find(&sockets, sizeof(uint64_t), inode))
-        found |= flags;
-    }
-    if (file)
-      fclose(file);
+  /* The node waits for the tracer, so the cheapest query, which finds most servers, comes first. */
+  static const unsigned queries[] = {SOCKET_LISTENER, SOCKET_CONNECTION | SOCKET_UDP | SOCKET_UNIX};
+  struct hash_table held = {0};
+  find_sockets(tid, &held);
+  assert(held.count == 0 || held.slots);
+  unsigned found = held.count > 0 ? READER_HAS_SOCKET : 0;
+  for (size_t i = 0; i < ARRAY_SIZE(queries) && found != 0 && found != READERS_ALL; i++) {
+    const struct sockets sockets = sockets_near_process(tid, queries[i]);
+    for (size_t k = 0; k < sockets.count; k++)
+      if (hash_table_find(&held, sizeof(uint64_t), sockets.items[k].inode))
+        found |= flags_of(&sockets.items[k]);
+    free(sockets.items);
   }
-  hash_table_free(&sockets, sizeof(uint64_t));
+  hash_table_free(&held, sizeof(uint64_t));
   return found;
 }
 
@@ -102,6 +89,6 @@ void readers_answer(struct thread *thread, struct call *call) {
   skew_page->seen = skew_page->sequence + 1;
   readers_note(thread);
   call->result = write_time(thread, call);
-  call->number = -1; /* The kernel skips the call. */
+  call->number = NO_CALL;
   call_set(thread, call);
 }

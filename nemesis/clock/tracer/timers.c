@@ -210,9 +210,3 @@ void timers_begin_rearming(struct thread *thread, const struct call *call) {
   }
   thread->has_stale_timer = false;
 }
-
-void timers_end_rearming(struct thread *thread) {
-  thread->saved.raw.rip -= SYSCALL_SIZE;
-  thread->saved.result = thread->saved.number; /* The same register */
-  call_set(thread, &thread->saved);
-}

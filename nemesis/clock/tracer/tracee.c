@@ -42,6 +42,13 @@ void call_set(const struct thread *thread, const struct call *call) {
   trace(PTRACE_SETREGS, thread->tid, 0, (long)&raw);
 }
 
+void call_repeat(const struct thread *thread, struct call call) {
+  call.raw.rip -= SYSCALL_SIZE;
+  call.result = call.number; /* The same register */
+  call.number = NO_CALL;
+  call_set(thread, &call);
+}
+
 /* A bad pointer is the program's own error. If even its stack is unreadable, it has made itself undumpable,
  * and the tracer lacks the privilege to look anyway. */
 static bool fail_access(const struct thread *thread) {

@@ -15,8 +15,10 @@
 
 #define ARGUMENTS 6
 #define SYSCALL_SIZE 2 /* of the instruction */
+#define NO_CALL (-1)   /* The number of a thread that is in no system call, or skips it */
 
 /* Results with which the kernel restarts a call unless a signal handler runs. Programs never see them. */
+#define ERESTARTSYS 512
 #define ERESTARTNOHAND 514
 #define ERESTART_RESTARTBLOCK 516 /* The restarted call is restart_syscall(2). */
 
@@ -27,7 +29,7 @@ struct call {
 };
 
 /* Why a thread must stop at the end of its current system call. */
-enum phase { PHASE_NONE, PHASE_SETUP, PHASE_WAIT, PHASE_TIMER, PHASE_REARM, PHASE_IO_URING };
+enum phase { PHASE_NONE, PHASE_SETUP, PHASE_WAIT, PHASE_TIMER, PHASE_REARM };
 
 struct thread {
   uint64_t key; /* `tid`, for the hash table */
@@ -52,6 +54,12 @@ struct thread {
     int64_t due_ns; /* True monotonic time of the kernel's timeout */
     double rate;    /* The clock's rate that `due_ns` assumes */
   } wait;
+  long hidden_eintr; /* The number of the last call whose EINTR the tracer has turned into a restart */
+  /* A transfer that the tracer has cut short, and continues. `call` has the count so far as its result. */
+  struct {
+    bool is_active;
+    struct call call;
+  } transfer;
   struct skew_timer timer; /* What the current call sets */
 };
 
@@ -71,6 +79,8 @@ struct thread *thread_find(pid_t tid);
 struct thread *thread_next(size_t *place);
 bool call_get(const struct thread *thread, struct call *call);
 void call_set(const struct thread *thread, const struct call *call);
+/* Makes a thread that is at the end of a system call make this one next, at the same instruction. */
+void call_repeat(const struct thread *thread, struct call call);
 /* These copy whole words. If the program hides its memory from the tracer, they refuse clock faults. */
 bool tracee_read(const struct thread *thread, long address, void *to, size_t size);
 bool tracee_write(const struct thread *thread, long address, const void *from, size_t size);
@@ -96,6 +106,29 @@ bool exec_find_kernel_vdso(void);
 void exec_begin(struct thread *thread, const struct call *call);
 /* Continues PHASE_SETUP at the end of a system call. */
 void exec_continue(struct thread *thread, const struct call *call);
+
+/* ---- interruptions.c ---- */
+
+/* Handles the tracer's own interrupt, if `signal` is 0, or a signal that is about to be delivered. */
+void interruptions_hide(struct thread *thread, struct call *call, int signal);
+/* Handles the stop of a pause. */
+void interruptions_show_pause(struct thread *thread, struct call *call);
+
+/* ---- transfers.c ---- */
+
+/* Returns true if the call has ended with a part of the bytes for which it waits. */
+bool transfers_is_short(const struct thread *thread, const struct call *call);
+/* Makes the thread transfer the rest of such a call. */
+void transfers_begin(struct thread *thread, const struct call *call);
+/* Handles the end of a call that transfers a part of that rest. */
+void transfers_continue(struct thread *thread, const struct call *call);
+/* Lets the program's call return the count so far. */
+void transfers_end(struct thread *thread);
+
+/* ---- rings.c ---- */
+
+/* Refuses clock faults if this io_uring_enter(2) may involve a timeout. */
+void rings_inspect(const struct thread *thread, const struct call *call);
 
 /* ---- readers.c ---- */
 
@@ -133,8 +166,8 @@ void timers_begin(struct thread *thread, struct call *call);
 void timers_end(struct thread *thread, struct call *call);
 /* Marks and interrupts a thread for each timer that was armed for another rate. */
 void timers_follow_rate(void);
-/* Replaces the call that a marked thread is about to make by one that rearms a timer, and undoes that. */
+/* Replaces the call that a marked thread is about to make by one that rearms a timer. `saved` has the
+ * program's own. */
 void timers_begin_rearming(struct thread *thread, const struct call *call);
-void timers_end_rearming(struct thread *thread);
 
 #endif

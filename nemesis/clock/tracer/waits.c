@@ -90,6 +90,8 @@ void waits_end(struct thread *thread, struct call *call) {
   const long left = kind->left != 0 && !thread->wait.own.absolute ? call->arguments[kind->left] : 0;
   if (left != 0 && (is_early || is_interrupted || kind->left == kind->time))
     tracee_write_time(thread, left, kind->format, skew_timespec(left_ns));
+  if (call->result == -EINTR)
+    thread->hidden_eintr = call->number;
   if (is_early || is_interrupted)
     call->result = -ERESTART_RESTARTBLOCK;
   else
