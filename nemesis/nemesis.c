@@ -394,6 +394,7 @@ static void on_timer(uv_timer_t *timer) {
 static void on_closed(uv_handle_t *handle) {
   struct nemesis *nemesis = CONTAINER_OF(handle, struct nemesis, timer);
   script_free(&nemesis->schedule.script);
+  paces_free(&nemesis->schedule.paces);
   overtime_free(&nemesis->overtime);
   layers_free(&nemesis->servers.layers);
   free(nemesis);
@@ -417,7 +418,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
     status = nemesis_read_schedule(options->schedule, cluster_initial_size(cluster), &made->schedule.script,
                                    error);
   if (status == 0)
-    status = upgrade_prepare(made, options, error);
+    upgrade_prepare(made, options);
   if (status == 0 && options->places && cluster->places) {
     json_t *rows = nemesis_read_places(options->places, error);
     status = rows ? 0 : ERR_BAD_INPUT;
@@ -442,6 +443,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
     status = history_writer_open(options->history, cluster->system->model, NULL, &made->writer, error);
   if (status != 0) {
     script_free(&made->schedule.script);
+    paces_free(&made->schedule.paces);
     free(made);
     return status;
   }
@@ -566,7 +568,6 @@ int nemesis_install(struct nemesis *nemesis, const char *entry, uint64_t *number
   json_error_t where;
   json_t *object = json_loads(entry, JSON_REJECT_DUPLICATES, &where);
   struct planned_fault planned;
-  size_t which = 0;
   if (!object)
     return error_set(error, ERR_BAD_INPUT, "invalid JSON at column %d: %s", where.column, where.text);
   int status = script_read_entry(object, NULL, nemesis->schedule.script.count + 1,
@@ -574,10 +575,9 @@ int nemesis_install(struct nemesis *nemesis, const char *entry, uint64_t *number
   json_decref(object);
   if (status == 0 && (!nemesis->started || nemesis->stopping))
     status = error_set(error, ERR_UNAVAILABLE, "the cluster is starting or shutting down");
-  if (status == 0)
-    status = script_add(&nemesis->schedule.script, &planned, time_monotonic_ns(), &which, error);
   if (status != 0)
     return status;
+  const size_t which = script_add(&nemesis->schedule.script, &planned, time_monotonic_ns());
   *number = schedule_plan(&nemesis->schedule, which)->number;
   if (script_due(&nemesis->schedule.script, time_monotonic_ns()) == which)
     status = nemesis_install_due(nemesis, which, false, error);

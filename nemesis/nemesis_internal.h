@@ -43,7 +43,7 @@ struct nemesis {
   /* Number of the last fault that was skipped after its injection had begun. `failed` has the reason. */
   uint64_t failed_number;
   struct error failed;
-  int64_t progress_ns;           /* The time from which nemesis_stop_limit_ns() counts */
+  int64_t progress_ns;           /* The running time from which nemesis_stop_limit_ns() counts */
   int64_t revived_ns;            /* When nemesis_stop() last restarted the dead nodes */
   struct history_writer *writer; /* NULL after a write error, which also stops the planning of faults. */
   void (*event)(void *context, const char *json);
@@ -94,7 +94,7 @@ int nemesis_read_schedule(const char *path, size_t nodes, struct script *script,
 /* ---- admin/upgrade.c: these do nothing unless a node awaits its upgrade ---- */
 
 /* Call the first before the random faults are planned, and the second when the faults begin. */
-int upgrade_prepare(struct nemesis *nemesis, const struct nemesis_options *options, struct error *error);
+void upgrade_prepare(struct nemesis *nemesis, const struct nemesis_options *options);
 void upgrade_begin(struct nemesis *nemesis);
 /* Takes the next step once `upgrade.due_ns` has passed. */
 void upgrade_turn(struct nemesis *nemesis);

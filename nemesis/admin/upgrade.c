@@ -14,10 +14,10 @@ static bool is_pending(const struct cluster *cluster) {
   return false;
 }
 
-int upgrade_prepare(struct nemesis *nemesis, const struct nemesis_options *options, struct error *error) {
+void upgrade_prepare(struct nemesis *nemesis, const struct nemesis_options *options) {
   nemesis->upgrade.due_ns = NEVER;
   if (!is_pending(nemesis->cluster))
-    return 0;
+    return;
   const struct planned_fault entry = {.fault = catalogue_find(UPGRADE),
                                       .for_ns = system_scale_ns(nemesis->cluster->system, REST_NS),
                                       .primary = -1,
@@ -25,7 +25,7 @@ int upgrade_prepare(struct nemesis *nemesis, const struct nemesis_options *optio
                                       .done = true};
   if (fault_list_needs(options->families, options->seed) & CAPABILITY_BIT(CAN_UPGRADE))
     nemesis->upgrade.share_ns = options->load_ns / (int64_t)(cluster_initial_size(nemesis->cluster) + 1);
-  return script_add(&nemesis->schedule.script, &entry, 0, &nemesis->upgrade.entry, error);
+  nemesis->upgrade.entry = script_add(&nemesis->schedule.script, &entry, 0);
 }
 
 void upgrade_begin(struct nemesis *nemesis) {
@@ -87,7 +87,8 @@ bool upgrade_finish(struct nemesis *nemesis) {
   if (!is_pending(nemesis->cluster) || !nemesis->started || nemesis->upgrade.has_failed)
     return false;
   if (nemesis->abandons_clocks ||
-      now_ns > nemesis->progress_ns + system_scale_ns(nemesis->cluster->system, LATE_STEP_TIMEOUT_NS)) {
+      time_running_ns() >
+          nemesis->progress_ns + system_scale_ns(nemesis->cluster->system, LATE_STEP_TIMEOUT_NS)) {
     report_rest(nemesis,
                 nemesis->abandons_clocks ? "the run ended early"
                                          : "the cluster did not recover, so the upgrade was halted",

@@ -9,6 +9,10 @@
 struct pace {
   char faults[200];
   int64_t every_ns;
+  const struct fault *selected[FAULTS_MAX];
+  size_t selected_count;
+  struct random random;
+  int64_t at_ns; /* The time of its last entry */
 };
 
 /* Parses a duration in the syntax of the flags: "20s", "500ms", "2m". A bare number is in seconds. */
@@ -47,58 +51,62 @@ int fault_pace_check(const char *text, struct error *error) {
   return parse(text, &pace, error);
 }
 
-static void plan_one(const struct pace *pace, const struct facts *facts, struct random *random,
-                     int64_t duration_ns, size_t capacity, struct script *script) {
-  const struct fault *selected[FAULTS_MAX] = {NULL};
-  size_t count = 0;
-  catalogue_select(pace->faults, selected, &count, NULL);
-  catalogue_drop_unsuited(pace->faults, facts, selected, &count);
-  int64_t at_ns = 0;
-  for (size_t i = 0; count > 0 && i < capacity; i++) {
-    at_ns += planner_around(random, pace->every_ns);
-    const struct fault *fault = selected[random_below(random, count)];
-    int64_t for_ns = planner_around(random, duration_ns > 0 ? duration_ns : DURATION_DEFAULT_NS);
-    if (for_ns < fault->duration_min_ns)
-      for_ns = fault->duration_min_ns;
-    struct planned_fault entry = {.fault = fault,
-                                  .at_ns = at_ns,
-                                  .for_ns = for_ns,
-                                  .primary = -1,
-                                  .draw = random_next(random),
-                                  .due_ns = NEVER};
-    catalogue_pick_role(pace->faults, fault, facts, entry.draw, entry.role);
-    script_add(script, &entry, 0, NULL, NULL);
-  }
+void paces_plan_next(struct paces *paces, size_t number, struct script *script) {
+  assert(number >= 1 && number <= paces->count);
+  struct pace *pace = &paces->all[number - 1];
+  struct random *random = &pace->random;
+  if (pace->selected_count == 0)
+    return;
+  pace->at_ns += planner_around(random, pace->every_ns);
+  const struct fault *fault = pace->selected[random_below(random, pace->selected_count)];
+  int64_t for_ns = planner_around(random, paces->duration_ns > 0 ? paces->duration_ns : DURATION_DEFAULT_NS);
+  if (for_ns < fault->duration_min_ns)
+    for_ns = fault->duration_min_ns;
+  struct planned_fault entry = {.fault = fault,
+                                .at_ns = pace->at_ns,
+                                .for_ns = for_ns,
+                                .primary = -1,
+                                .draw = random_next(random),
+                                .pace = number};
+  catalogue_pick_role(pace->faults, fault, &paces->facts, entry.draw, entry.role);
+  script_add(script, &entry, 0);
 }
 
 static void remove_paced_faults(const struct pace *pace, const struct fault **faults, size_t *count) {
-  const struct fault *selected[FAULTS_MAX];
-  size_t selected_count, kept = 0;
-  catalogue_select(pace->faults, selected, &selected_count, NULL);
+  size_t kept = 0;
   for (size_t i = 0; i < *count; i++) {
     bool taken = false;
-    for (size_t k = 0; k < selected_count; k++)
-      taken = taken || selected[k] == faults[i];
+    for (size_t k = 0; k < pace->selected_count; k++)
+      taken = taken || pace->selected[k] == faults[i];
     if (!taken)
       faults[kept++] = faults[i];
   }
   *count = kept;
 }
 
-void pace_plan(const char *const *paces, uint64_t seed, int64_t duration_ns, const struct facts *facts,
-               const struct fault **faults, size_t *count, struct script *script) {
-  size_t pace_count = 0;
-  while (paces && paces[pace_count])
-    pace_count++;
+struct paces paces_begin(const char *const *texts, uint64_t seed, int64_t duration_ns,
+                         const struct facts *facts, const struct fault **faults, size_t *count,
+                         struct script *script) {
+  struct paces paces = {.duration_ns = duration_ns, .facts = *facts};
+  while (texts && texts[paces.count])
+    paces.count++;
+  paces.all = paces.count > 0 ? xcalloc(paces.count, sizeof *paces.all) : nullptr;
   struct random random;
   random_seed(&random, seed ^ 0x70616365);
-  for (size_t i = 0; i < pace_count; i++) {
-    struct pace pace = {0};
-    struct random own = random_split(&random);
-    const int status = parse(paces[i], &pace, NULL);
+  for (size_t i = 0; i < paces.count; i++) {
+    struct pace *pace = &paces.all[i];
+    pace->random = random_split(&random);
+    const int status = parse(texts[i], pace, NULL);
     assert(status == 0); /* The caller has already validated the pace. */
-    remove_paced_faults(&pace, faults, count);
-    plan_one(&pace, facts, &own, duration_ns, (SCRIPT_ENTRIES_MAX - script->count) / (pace_count - i),
-             script);
+    catalogue_select(pace->faults, pace->selected, &pace->selected_count, NULL);
+    remove_paced_faults(pace, faults, count);
+    catalogue_drop_unsuited(pace->faults, facts, pace->selected, &pace->selected_count);
+    paces_plan_next(&paces, i + 1, script);
   }
+  return paces;
+}
+
+void paces_free(struct paces *paces) {
+  free(paces->all);
+  *paces = (struct paces){};
 }

@@ -114,11 +114,22 @@ struct swarm {
  * CAPABILITY_BITs `lacking`. If no drawn fault remains, draws again from the possible ones. */
 void swarm_restrict(struct swarm *swarm, const struct facts *facts, unsigned lacking);
 
-/* Removes the faults that `paces` names from `faults`, and adds timed entries for them to `script` until it
- * has SCRIPT_ENTRIES_MAX. The paces share those entries equally. `paces` is a validated, NULL-terminated
- * array, or NULL. `duration_ns` is the mean fault duration, or 0 for the default. */
-void pace_plan(const char *const *paces, uint64_t seed, int64_t duration_ns, const struct facts *facts,
-               const struct fault **faults, size_t *count, struct script *script);
+/* Faults with their own intervals. Each pace has one entry in a script that is not due yet. */
+struct paces {
+  struct pace *all;
+  size_t count;
+  int64_t duration_ns; /* The mean fault duration, or 0 for the default */
+  struct facts facts;
+};
+
+/* Removes the faults that `texts` names from `faults`, and adds the first entry of each pace to `script`.
+ * `texts` is a validated, NULL-terminated array, or NULL. */
+struct paces paces_begin(const char *const *texts, uint64_t seed, int64_t duration_ns,
+                         const struct facts *facts, const struct fault **faults, size_t *count,
+                         struct script *script);
+/* Adds the next entry of a pace, counted from 1. This may move the script's entries. */
+void paces_plan_next(struct paces *paces, size_t number, struct script *script);
+void paces_free(struct paces *paces);
 
 /* Returns a uniform value in [mean / 2, 3/2 mean]. The bounded range also bounds the number of faults in a
  * run. */

@@ -85,7 +85,8 @@ int schedule_draw(struct schedule *schedule, const struct schedule_options *opti
   }
   drop_upgrade(facts, swarm->drawn, &swarm->drawn_count);
   drop_upgrade(facts, faults, &count);
-  pace_plan(options->paces, options->seed, tempo.duration_ns, facts, faults, &count, &schedule->script);
+  schedule->paces =
+      paces_begin(options->paces, options->seed, tempo.duration_ns, facts, faults, &count, &schedule->script);
   if (is_swarm) {
     memcpy(swarm->possible, faults, sizeof faults);
     swarm->possible_count = count;
@@ -226,12 +227,15 @@ const struct nemesis_plan *schedule_plan(struct schedule *schedule, size_t which
     return &schedule->next;
   }
   struct planned_fault *entry = pending_entry(schedule, which);
-  if (entry->number == 0)
+  const bool is_new = entry->number == 0;
+  if (is_new)
     entry->number = ++schedule->numbered;
   schedule->scripted_plan = (struct nemesis_plan){.number = entry->number,
                                                   .fault = entry->fault,
                                                   .took_ns = entry->took_ns,
                                                   .duration_ns = entry->for_ns};
+  if (is_new && entry->pace != 0)
+    paces_plan_next(&schedule->paces, entry->pace, &schedule->script);
   return &schedule->scripted_plan;
 }
 

@@ -76,6 +76,7 @@ struct schedule {
   struct swarm swarm; /* Empty unless the list has "swarm". */
   const char *list;   /* Fault list of the random faults, used to look up their roles. May be NULL. */
   struct script script;
+  struct paces paces;
   struct present present[PRESENT_MAX]; /* Active faults, in injection order. */
   size_t present_count;
   bool last[CLUSTER_NODES_MAX]; /* Targets of the most recent fault. */

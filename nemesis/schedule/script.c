@@ -106,22 +106,24 @@ static void arm_in_turn(struct script *script, size_t which, int64_t now_ns) {
     arm(entry, now_ns);
 }
 
-int script_add(struct script *script, const struct planned_fault *entry, int64_t now_ns, size_t *which,
-               struct error *error) {
-  if (script->count == SCRIPT_ENTRIES_MAX)
-    return error_set(error, ERR_OVERLOADED, "a schedule can hold at most %d faults", SCRIPT_ENTRIES_MAX);
+static size_t find_place(struct script *script, const struct planned_fault *entry) {
+  for (size_t i = 0; entry->pace != 0 && i < script->count; i++)
+    if (script->entries[i].pace != 0 && script->entries[i].done)
+      return i;
   ARRAY_MAKE_ROOM(script->entries, script->count, script->capacity);
-  struct planned_fault *added = &script->entries[script->count];
+  return script->count++;
+}
+
+size_t script_add(struct script *script, const struct planned_fault *entry, int64_t now_ns) {
+  const size_t which = find_place(script, entry);
+  struct planned_fault *added = &script->entries[which];
   *added = *entry;
   added->due_ns = NEVER;
   if (script->begun) {
     set_due(script, added, now_ns);
     arm_reached(script, added, now_ns);
   }
-  if (which)
-    *which = script->count;
-  script->count++;
-  return 0;
+  return which;
 }
 
 void script_begin(struct script *script, int64_t now_ns) {

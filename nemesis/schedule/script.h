@@ -146,13 +146,12 @@ struct planned_fault {
   int64_t give_up_ns; /* Deadline for retries; 0 if no attempt has failed. */
   uint64_t number;    /* Sequence number of the resulting fault; 0 until it has one. */
   bool done;          /* The entry has been installed or skipped. */
+  size_t pace;        /* The pace that planned it, counted from 1; otherwise 0 */
 };
 
 /* Returns true if `entry` must wait for `before`, the preceding entry. Step-triggered entries with the same
  * time are injected in order. */
 bool planned_fault_follows(const struct planned_fault *entry, const struct planned_fault *before);
-
-#define SCRIPT_ENTRIES_MAX 1024
 
 struct script {
   struct planned_fault *entries;
@@ -169,10 +168,9 @@ bool script_cannot_observe(const struct script *script, const struct script_even
 
 void script_free(struct script *script);
 
-/* Adds an entry and stores its index in `*which`, unless `which` is NULL. An entry with no time or event is
- * due at once. Returns ERR_OVERLOADED if the script is full. */
-int script_add(struct script *script, const struct planned_fault *entry, int64_t now_ns, size_t *which,
-               struct error *error);
+/* Adds an entry and returns its index. An entry with no time or event is due at once. A paced entry takes the
+ * place of a paced one that is done, so that a long run needs no more memory than a short one. */
+size_t script_add(struct script *script, const struct planned_fault *entry, int64_t now_ns);
 
 void script_begin(struct script *script, int64_t now_ns);
 

@@ -392,10 +392,9 @@ static int read_entries(const json_t *faults, const char *name, size_t nodes, bo
       status = parse_error(&(struct script_place){name, i + 1, nodes, error},
                            "the entry needs a time (at_ms) or an event (on)");
     entry.scripted = true;
-    if (status == 0)
-      status = script_add(script, &entry, 0, NULL, error);
     if (status != 0)
       return status;
+    script_add(script, &entry, 0);
   }
   return 0;
 }

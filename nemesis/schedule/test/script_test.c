@@ -532,20 +532,26 @@ Test(pace, paced_faults_leave_the_rotation_and_occur_at_their_pace) {
   size_t count;
   struct script script = {0};
   catalogue_select("partition,kill", faults, &count, NULL);
-  const char *const paces[] = {"kill=2s", NULL};
-  pace_plan(paces, 5, 0, &(struct facts){.nodes = 3}, faults, &count, &script);
+  const char *const texts[] = {"kill=2s", NULL};
+  struct paces paces = paces_begin(texts, 5, 0, &(struct facts){.nodes = 3}, faults, &count, &script);
   for (size_t i = 0; i < count; i++)
     cr_assert_str_eq(faults[i]->description.family, "partition");
   size_t in_a_minute = 0;
   int64_t last_ns = 0;
-  for (size_t i = 0; i < script.count; i++) {
-    cr_assert_str_eq(script.entries[i].fault->description.family, "kill");
-    const int64_t gap_ns = script.entries[i].at_ns - last_ns;
+  script_begin(&script, 0);
+  while (last_ns < 24 * 3600 * SECOND) {
+    const size_t due = script_due(&script, script_when(&script));
+    cr_assert_str_eq(script.entries[due].fault->description.family, "kill");
+    const int64_t gap_ns = script.entries[due].at_ns - last_ns;
     cr_assert(gap_ns >= SECOND && gap_ns <= 3 * SECOND);
-    last_ns = script.entries[i].at_ns;
+    last_ns = script.entries[due].at_ns;
     in_a_minute += last_ns < 60 * SECOND;
+    paces_plan_next(&paces, script.entries[due].pace, &script);
+    script.entries[due].done = true;
   }
-  cr_assert(in_a_minute >= 20 && in_a_minute <= 60 && script.count == SCRIPT_ENTRIES_MAX);
+  cr_assert(in_a_minute >= 20 && in_a_minute <= 60);
+  cr_assert_eq(script.count, 2, "a day of faults needs the memory of two");
+  paces_free(&paces);
   script_free(&script);
   struct error error = {0};
   const char *const wrong[] = {"kill", "kill=", "kill=x", "=3s", "kills=3s", "kill=1ms"};
