@@ -41,7 +41,7 @@ endfunction()
 # The folders are in the order of their layers (docs/internals/architecture.md).
 harness_sources(common crowd.c dispatch.c html.c program.c secure.c words.c)
 harness_sources(settings asked.c bugs_master.c cluster.c jobs.c mounts.c probe.c settings.c settings_command.c strict.c target.c vagrant.c)
-harness_sources(store excerpt.c find.c origin.c parts.c recorded_schedule.c recover.c result.c store.c system_copy.c whole.c)
+harness_sources(store excerpt.c find.c holds.c origin.c parts.c recorded_schedule.c recover.c result.c store.c system_copy.c whole.c)
 harness_sources(store/logs ending.c errors.c excerpts.c message.c panics.c)
 harness_sources(store/privacy masking.c place.c private.c)
 harness_sources(store/timeline groups.c leaderships.c timeline.c)

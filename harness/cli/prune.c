@@ -21,7 +21,7 @@ struct prune {
   struct flag_list verdicts;   /* The values of --verdict */
   unsigned states; /* Bit i is set if runs in state states[i] may be removed; 0 if no state was given */
   bool valid, only_data, dry_run, json;
-  size_t removed;
+  size_t removed, held;
   uint64_t bytes;
 };
 
@@ -171,6 +171,10 @@ static void report_removed(const struct prune *prune, const struct store_run *ru
 }
 
 static int prune_run(struct prune *prune, const struct store_run *run, struct error *error) {
+  if (store_run_is_held(run->directory)) {
+    prune->held++;
+    return 0;
+  }
   /* Read the state before taking the lock, or the run would appear to be running. */
   const char *state = store_run_state(run);
   const int lock = store_run_lock(run->directory);
@@ -218,6 +222,9 @@ static int prune_store(void *context, struct error *error) {
     printf("%s%zu run%s, %s%s\n", prune->only_data ? "the data of " : "", prune->removed,
            prune->removed == 1 ? "" : "s", size_text(prune->bytes, size),
            prune->dry_run ? " would be removed without --dry-run" : "");
+  if (!prune->json && prune->held > 0)
+    printf("kept %zu run%s of a search or another command that is still running\n", prune->held,
+           prune->held == 1 ? "" : "s");
   return status;
 }
 
@@ -247,7 +254,8 @@ int prune_command(int argc, char **argv) {
           .examples = prune_examples,
           .summary =
               "Removes the runs of a store that meet all given conditions. Keeps runs that are still running,\n"
-              "runs that contain a file named 'pinned', and damaged runs unless --verdict selects them.\n"
+              "those of a running search, those that contain a file named 'pinned', and damaged runs unless\n"
+              "--verdict selects them.\n"
               "Exit codes: 0 success, 3 a run cannot be removed, 64 wrong usage.",
           FLAGS(flags),
           .run = prune_store,

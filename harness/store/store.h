@@ -83,6 +83,13 @@ char *store_newest_run(const char *test_directory);
 /* Returns true while another process, such as `assay run`, holds the run's lock. */
 bool store_run_is_running(const char *run);
 
+/* Protects runs of a test from `assay prune` until this process ends: those that begin from now on, or one
+ * that exists. A failure only leaves them unprotected. */
+void store_hold_new_runs(const char *store, const char *test);
+void store_hold_run(const char *run);
+/* Returns true while a process protects the run in one of these ways. */
+bool store_run_is_held(const char *run);
+
 /* One run as `assay list` shows it. A document is NULL if it is missing or unreadable. */
 struct store_run {
   char *directory;

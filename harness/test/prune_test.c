@@ -171,6 +171,19 @@ Test(prune, keeps_pinned_live_and_linked_runs_and_other_directories) {
   free(killed);
 }
 
+Test(prune, keeps_the_runs_that_a_running_command_holds) {
+  free(run("a/20260101T000000Z", "invalid"));
+  char *continued = run("a/20260102T000000Z", "invalid");
+  free(run("a/20260103T000000Z", "invalid"));
+  free(run("a/29990101T000000Z", "invalid"));
+  free(run("b/29990101T000000Z", "invalid"));
+  store_hold_new_runs(scratch, "a");
+  store_hold_run(continued);
+  cr_expect_eq(prune("--keep=0", NULL, NULL), 0);
+  expect_left("a/20260102T000000Z a/29990101T000000Z ");
+  free(continued);
+}
+
 Test(prune, latest_points_to_a_run_or_is_removed) {
   char *found = NULL, *old = run("a/20260101T000000Z", "invalid"), *link = scratch_path("latest");
   free(run("a/20260102T000000Z", "valid"));

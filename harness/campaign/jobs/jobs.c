@@ -94,6 +94,7 @@ struct job *jobs_add_run(struct jobs *jobs, const struct settings *settings, con
   words_free(&arguments);
   struct job *job = jobs_add(jobs, words, title);
   job->settings = settings;
+  store_hold_new_runs(settings->store, settings->name); /* Any of them may become the example of a finding. */
   return job;
 }
 

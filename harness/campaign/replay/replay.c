@@ -125,8 +125,10 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
   *replayed = (struct replayed){.request = request};
   int status = jobs_parse(request->jobs, &replayed->jobs, error)
                    ?: store_run_find(request->store, request->run, &replayed->run, error);
-  if (status == 0)
+  if (status == 0) {
+    store_hold_run(replayed->run);
     status = check_store(request->store, replayed->run, error);
+  }
   if (status == 0)
     status = read_parts(request->schedule, replayed, error);
   if (status == 0) {

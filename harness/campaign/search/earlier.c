@@ -5,6 +5,7 @@
 #include "harness/campaign/search/identity.h"
 #include "harness/campaign/search/internal.h"
 #include "harness/judge/situations/situations.h"
+#include "harness/store/store.h"
 
 #define SUMMARY_BYTES_MAX ((size_t)1 << 30)
 
@@ -215,6 +216,8 @@ int search_continue(struct search *search, const char *path, struct error *error
   pacing_inherit(&search->strategy.pacing, document_integer(summary, "failover_ms", 0));
   if (is_same && search->settings->shard <= 1)
     search_absorb_findings(search, summary, false);
+  for (const struct finding *finding = search->findings.first; finding; finding = finding->next)
+    store_hold_run(document_string(finding->document, "run", ""));
   if (objection.size == 0) {
     search_absorb_coverage(search, summary);
     search->earlier_runs +=
