@@ -1,5 +1,6 @@
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include <jansson.h>
@@ -13,14 +14,6 @@ static void print_event(json_t *event) {
     puts(line);
   fflush(stdout);
   free(line);
-}
-
-void event_ready(void) {
-  print_event(json_pack("{s:s}", "event", "ready"));
-}
-
-void event_idle(void) {
-  print_event(json_pack("{s:s}", "event", "idle"));
 }
 
 void event_cold_lock(const char *key, int64_t acquired_ns, const char *state) {
@@ -42,14 +35,16 @@ static json_t *reads_json(const struct client_process *process, size_t node) {
                    (json_int_t)reads->refusal_ns);
 }
 
-/* Returns the last ok and the last error at each node, or NULL if the process has no open adapter. */
+/* Returns the last ok or checked refusal, and the last error, at each node, or NULL if the process has no
+ * open adapter. */
 static json_t *nodes_json(const struct client_process *process) {
   if (!process->adapter || process->closing)
     return NULL;
   json_t *nodes = json_array();
   for (size_t i = 0; i < process->options->address_count; i++) {
     const struct adapter_node *node = adapter_node(process->adapter, i);
-    json_array_append_new(nodes, json_pack("{s:I, s:I, s:I, s:s, s:o*}", "ok_ns", (json_int_t)node->ok_ns,
+    const int64_t served_ns = MAX(node->ok_ns, process->node_checked_ns[i]);
+    json_array_append_new(nodes, json_pack("{s:I, s:I, s:I, s:s, s:o*}", "ok_ns", (json_int_t)served_ns,
                                            "write_ns", (json_int_t)process->node_write_ns[i], "response_ns",
                                            (json_int_t)node->response_ns, "error", as_utf8(node->error),
                                            "reads", reads_json(process, i)));
@@ -94,6 +89,10 @@ void event_final_read(size_t items, size_t unread, size_t node, const char *erro
     json_object_set_new(event, "error", json_string(as_utf8(error)));
   }
   print_event(event);
+}
+
+void event_plain(const char *name) {
+  print_event(json_pack("{s:s}", "event", name));
 }
 
 void event_client_exit(void *context, const struct adapter_exit *exit) {

@@ -57,7 +57,7 @@ void process_session_ended(struct client_process *process) {
   if (process->stopping)
     close_soon(process);
   else if (process->load_ended && !process->must_read)
-    event_idle();
+    event_plain("idle");
   else if (process->must_read && !process->final_read && !cold_lock_challenge(process))
     final_read_begin(process);
 }
@@ -116,11 +116,20 @@ static void note_recovery(struct client_process *process) {
     node_reads_forget_recent(&process->node_reads[i]);
 }
 
+static void begin_comparing(struct client_process *process) {
+  process->must_compare = true;
+  end_load(process, true);
+}
+
 static void take_command(struct client_process *process, struct text command) {
   if (text_equal(command, text_of("fault")) && !process->load_ended)
     generator_freeze_last_writes(process->generator);
   else if (text_equal(command, text_of("recovered")))
     note_recovery(process);
+  else if (text_equal(command, text_of("compare")))
+    begin_comparing(process);
+  else if (text_equal(command, text_of("read")) && process->final_read)
+    final_read_resume(process->final_read);
   else if (text_equal(command, text_of("read")))
     end_load(process, true);
   else if (text_equal(command, text_of("pause")))
@@ -231,6 +240,7 @@ static uint64_t draw_name_offset(const struct client_options *options) {
 }
 
 int client_run(const struct client_options *options) {
+  time_watch_stalls();
   struct client_process process = {.options = options};
   struct error error;
   const struct generator_options generator_options = {
@@ -255,6 +265,7 @@ int client_run(const struct client_options *options) {
   process.late_reads = late_reads_new(options->reread_ns);
   process.plan = read_plan_new(process.generator);
   process.node_reads = xcalloc(options->address_count, sizeof *process.node_reads);
+  process.node_checked_ns = xcalloc(options->address_count, sizeof *process.node_checked_ns);
   process.node_write_ns = xcalloc(options->address_count, sizeof *process.node_write_ns);
   uv_loop_init(&process.loop);
   run_loop(&process);
@@ -268,6 +279,7 @@ int client_run(const struct client_options *options) {
   sessions_free(&process);
   final_read_free(process.final_read);
   free(process.node_reads);
+  free(process.node_checked_ns);
   free(process.node_write_ns);
   late_reads_free(process.late_reads);
   read_plan_free(process.plan);

@@ -95,8 +95,10 @@ struct client_process {
   struct generator *generator;
   struct late_reads *late_reads;
   struct read_plan *plan;
+  bool must_compare;             /* The final read has trial rounds first, and then waits for its command. */
   struct final_read *final_read; /* NULL until the final read begins. */
   struct node_reads *node_reads; /* Indexed by node. */
+  int64_t *node_checked_ns;      /* For each node, the time of its last checked refusal */
   int64_t *node_write_ns; /* For each node, the latest invocation of a write that it has acknowledged */
   struct history_writer *writer;
   struct client_session *sessions;
@@ -118,7 +120,7 @@ struct client_process {
   size_t busy;
   uint64_t ok, fail, info, paged_listings;
   uint64_t named_oks; /* Successes whose response named its node */
-  int64_t last_ok_ns;
+  int64_t last_ok_ns; /* Or the last checked refusal */
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
   struct tally tally; /* Of the load, since the last report. The reference master has none. */
   bool is_ready;      /* The event "ready" has been printed. */
@@ -178,13 +180,13 @@ struct client_session *session_queue_pop(struct session_queue *queue);
 
 /* events.c: the JSON lines on standard output. */
 
-void event_ready(void);
-void event_idle(void);
 void event_one_node(const struct client_session *session);
 void event_counts(struct client_process *process, const char *event);
 /* Prints the "final-read" event. `node` (from 1) and `error` identify a node that left items unread, and are
  * used only if `unread` is not 0. */
 void event_final_read(size_t items, size_t unread, size_t node, const char *error);
+/* Prints an event that has no other member. */
+void event_plain(const char *name);
 /* Has the signature of adapter_options.died. */
 void event_client_exit(void *context, const struct adapter_exit *exit);
 void event_cold_lock(const char *key, int64_t acquired_ns, const char *state);

@@ -322,6 +322,19 @@ static void count_write(const struct client_session *session, const struct reply
 }
 
 /* The client library of the reference master changes nodes by itself, so its results describe no node. */
+/* A refusal that the model checks shows that a node serves, as when all locks are held. A mount may refuse
+ * from its cache. */
+static void count_refusal(const struct client_session *session, const struct reply *reply, int64_t now_ns) {
+  struct client_process *process = session->process;
+  const struct arguments *args = &session->request.args;
+  if (!session->adapter || process->options->system->has_mounts || !reply_is_checked_refusal(args, reply))
+    return;
+  process->node_checked_ns[reply->node - 1] = process->last_ok_ns = now_ns;
+  /* Other models have writes that must succeed, but every call of a lock may find it held for ever. */
+  if (args->kind == OPERATION_CALL && has_word(" acquire release ", args->function))
+    process->last_write_ns = now_ns;
+}
+
 static void count_read(struct client_session *session, const struct reply *reply, int64_t now_ns) {
   const struct client_process *process = session->process;
   const struct arguments *args = &session->request.args;
@@ -416,6 +429,7 @@ static void complete(struct client_session *session, const struct reply *given) 
   count(process, reply->outcome, now_ns);
   process->named_oks += reply->outcome == OUTCOME_OK && reply->named_node != 0;
   count_write(session, reply, now_ns);
+  count_refusal(session, reply, now_ns);
   count_read(session, reply, now_ns);
   if (session->adapter && !process->final_read)
     tally_count(&process->tally, &session->request.args, reply);
@@ -430,7 +444,7 @@ static void complete(struct client_session *session, const struct reply *given) 
     continue_load(session, reply, now_ns);
   if (!process->is_ready && process->ok > 0 && !cold_lock_is_awaited(process)) {
     process->is_ready = true;
-    event_ready();
+    event_plain("ready");
   }
   process_session_ended(process);
 }

@@ -126,6 +126,11 @@ static inline bool workload_knows_one_node(size_t client) {
 
 #define CLIENT_STATS_MS 250 /* Interval between "stats" events. */
 
+/* Visible progress keeps a wait without a user's bound going for at most this many times its default. */
+#define PROGRESS_PERIODS 6
+/* Replicas that differ have stopped converging if none changes for this part of a period. */
+#define QUIET_DIVISOR 3
+
 struct client_options {
   /* The system under test, reached through its own client; NULL for the reference master. */
   const struct system_description *system;
@@ -168,6 +173,9 @@ struct client_options {
  *   fault       A fault has begun or ended; see generator_freeze_last_writes().
  *   recovered   The system has recovered from the last fault.
  *   pause       Ends the load, and prints {"event": "idle"} once no operation is outstanding.
+ *   compare     Ends the load, and reads until the nodes agree or stop converging (final/convergence.h).
+ * Prints
+ *               {"event": "replicas-differ"} if it has to wait, and {"event": "compared"} at the end.
  *   read        Ends the load and starts the final read (docs/reference/verdicts-and-results.md). That ends
  *               with {"event": "final-read", "items": …, "unread": …}, plus "node" and "error" if items are
  *               unread. The process then idles until it is stopped.

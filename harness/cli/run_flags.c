@@ -379,6 +379,7 @@ static void choose_durations(struct settings *s, bool emulated) {
   if (s->request_timeout_ns == 0)
     s->request_timeout_ns =
         emulated ? settings_scaled_ns(MACHINES_REQUEST_TIMEOUT_NS, system) : usual.request_timeout_ns;
+  s->live_within_given = s->live_within_ns != 0;
   if (s->live_within_ns == 0)
     s->live_within_ns = emulated ? settings_scaled_ns(MACHINES_LIVE_WITHIN_NS, system) : usual.live_within_ns;
 }

@@ -361,7 +361,7 @@ json_t *bounds_check(const struct history *history, const struct timeline *timel
   exempt_stalls(&state);
   exempt_elections(&state);
   if (timeline->cold_locks) /* Their holders were idle, so a dead connection shows only now. */
-    add_span(&state.exemptions, timeline->final_read.began_ns, INT64_MAX);
+    add_span(&state.exemptions, final_read_first_ns(&timeline->final_read), INT64_MAX);
   merge(&state.exemptions);
   sort_one_node_clients(&state);
   const struct availability_periods conditions = {.periods = &state.period,

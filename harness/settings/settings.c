@@ -133,12 +133,13 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       {"consistency", FLAG_STRING, &s->consistency_name, "LEVEL",
        "the guarantee: " CONSISTENCY_NAMES_OF_RUNS " (default: from the system, or linearizable)", 0, 0},
       {"settle", FLAG_DURATION, &s->settle_ns, "TIME",
-       "idle time before the final read (default: the bound of stale, 5s for the other weaker levels)", 1e6,
-       86400e9},
+       "idle time before the final read (default: the bound of stale; at other weaker levels 5s, and longer while replicas converge)",
+       1e6, 86400e9},
       {"final", FLAG_DURATION, &s->final_ns, "TIME",
        "duration of the fault-free load after the last fault is healed (default 2s)", 0, 3600e9},
       {"live-within", FLAG_DURATION, &s->live_within_ns, "TIME",
-       "time for all nodes and clients to recover after the last fault is healed (default 30s)", 1e9, 3600e9},
+       "time for all nodes and clients to recover after the last fault is healed (default: 30s, and longer while they make progress)",
+       1e9, 3600e9},
       {"crashes", FLAG_STRING, &s->crashes_name, "MODE",
        "which node crashes fail the run: fail (all), panic (panics, and exits without a fault), without-fault, ignore (default panic; fail for the reference master)",
        0, 0},
@@ -318,11 +319,16 @@ int64_t settings_hold_isolated_ns(const struct settings *settings) {
   return settings->fault_duration_given ? 0 : system_scale_ns(system, FAILOVER_WAIT_MAX_NS);
 }
 
+bool settings_settles_by_default(const struct settings *settings) {
+  return settings->settle_ns == 0 && settings->cluster.system->settle_ns == 0 &&
+         settings->consistency.bound_ns == 0 && consistency_allows_stale_reads(settings->consistency);
+}
+
 int64_t settings_settle_ns(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
   const int64_t given_ns = settings->settle_ns ?: system->settle_ns,
                 bound_ns = settings->consistency.bound_ns;
-  if (given_ns == 0 && bound_ns == 0 && consistency_allows_stale_reads(settings->consistency))
+  if (settings_settles_by_default(settings))
     return settings_scaled_ns(SETTLE_DEFAULT_NS, system);
   return given_ns > bound_ns ? given_ns : bound_ns;
 }

@@ -58,6 +58,7 @@ struct settings {
   struct strictness strict;
   int64_t operations_per_set;
   int64_t request_timeout_ns;
+  bool live_within_given;              /* --live-within was on the command line, so no progress extends it */
   int64_t live_within_ns;              /* time allowed for recovery after the last heal */
   const char *availability_name;       /* "off", "report" or "require"; NULL for the default */
   enum availability_mode availability; /* the mode that `availability_name` resolved to */
@@ -154,6 +155,8 @@ int64_t settings_hold_isolated_ns(const struct settings *settings);
 
 /* Returns how long the clients are idle before the final read. */
 int64_t settings_settle_ns(const struct settings *settings);
+/* Returns true if reads may lag, and the user has not said for how long. */
+bool settings_settles_by_default(const struct settings *settings);
 /* Returns the level at which a run checks this model. The name of the level must have been validated. */
 struct consistency settings_level_of(const struct settings *settings, const char *model);
 

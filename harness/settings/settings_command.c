@@ -31,6 +31,7 @@ struct words settings_arguments(const struct settings *settings) {
   usual.name = ours ? given.workload : NULL;
   usual.nemesis = given.nemesis_given ? "" : given.nemesis;
   usual.fault_duration_ns = given.fault_duration_given ? 0 : given.fault_duration_ns;
+  usual.live_within_ns = given.live_within_given ? 0 : given.live_within_ns;
   usual.online = given.stop_at_first;
   usual.json = given.json;
   const struct target *target = target_of(settings);

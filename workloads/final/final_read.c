@@ -9,12 +9,16 @@
  *
  * A log that ends too early counts as answered, but is polled again until it catches up or the read stalls.
  * One more round then records where it ends.
+ *
+ * If replicas may lag for an unknown time, trial rounds come first (convergence.h). Their reads are not
+ * final.
  */
 #include "workloads/final/final_read.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "workloads/final/convergence.h"
 #include "workloads/final/plan.h"
 
 #define MISSES_MAX 2
@@ -26,6 +30,7 @@
 #define STALL_TIMEOUTS 5
 #define BEHIND_TIMEOUTS 15 /* Replaces STALL_TIMEOUTS while a log is behind. */
 #define STALL_MIN_NS (5 * NS_PER_S)
+#define TRIAL_PAUSE_MS 500
 
 /* The last result for one item at one node. */
 enum item_state {
@@ -54,7 +59,8 @@ struct node_progress {
 /* The state of one session. */
 struct reader_state {
   struct reading reading;
-  bool probing; /* The last read was of an unused key. */
+  bool probing;   /* The last read was of an unused key. */
+  uint64_t state; /* Of the item so far, in a trial round */
 };
 
 struct final_read {
@@ -63,10 +69,13 @@ struct final_read {
   struct node_progress *nodes;
   struct reader_state *readers; /* Indexed by session. */
   size_t reader_count;
-  bool progressed;    /* Some item was answered in this round. */
-  bool shared;        /* See node_reads_are_shared(). */
-  bool is_behind;     /* Some log ended too early in this round. */
-  bool is_last_round; /* The read has stalled, and waits for no log. */
+  struct convergence *trial; /* NULL once the trial rounds are over */
+  bool has_waited;           /* A trial round has found a difference. */
+  bool is_held;              /* It waits for final_read_resume(). */
+  bool progressed;           /* Some item was answered in this round. */
+  bool shared;               /* See node_reads_are_shared(). */
+  bool is_behind;            /* Some log ended too early in this round. */
+  bool is_last_round;        /* The read has stalled, and waits for no log. */
   bool ended;
   int64_t progress_ns;
   uint64_t pause_ms;
@@ -113,6 +122,8 @@ static const struct node_progress *unread_at(const struct final_read *read, size
 }
 
 static bool should_ask(const struct final_read *read, const struct node_progress *node, size_t item) {
+  if (read->trial)
+    return convergence_needs(read->trial, item);
   if (node->items[item] == ITEM_ANSWERED || node->items[item] == ITEM_ENDLESS)
     return false;
   return node->items[item] == ITEM_BEHIND || node->empty_rounds < EMPTY_ROUNDS_MAX || unread_at(read, item);
@@ -162,6 +173,7 @@ static void take_next_item(struct final_read *read, struct client_session *sessi
     if (should_ask(read, node, item)) {
       reading_begin(&read->readers[session->index].reading, read->process->plan, item);
       read->readers[session->index].reading.offset = node->offsets[item];
+      read->readers[session->index].state = 0;
       submit(read, session);
       return;
     }
@@ -185,11 +197,41 @@ static void begin_round(uv_timer_t *timer) {
     end_round(read);
 }
 
+static void hold(struct final_read *read) {
+  convergence_free(read->trial);
+  read->trial = NULL;
+  read->is_held = true;
+  event_plain("compared");
+}
+
+void final_read_resume(struct final_read *read) {
+  if (!read->is_held || read->process->stopping)
+    return;
+  read->is_held = false;
+  read->progress_ns = time_running_ns();
+  uv_timer_start(&read->process->round_timer, begin_round, 0, 0);
+}
+
+static void end_trial_round(struct final_read *read) {
+  if (!convergence_end_round(read->trial, time_running_ns())) {
+    hold(read);
+    return;
+  }
+  if (!read->has_waited)
+    event_plain("replicas-differ");
+  read->has_waited = true;
+  uv_timer_start(&read->process->round_timer, begin_round, TRIAL_PAUSE_MS, 0);
+}
+
 static void end_round(struct final_read *read) {
   struct client_process *process = read->process;
+  if (read->trial) {
+    end_trial_round(read);
+    return;
+  }
   for (size_t i = 0; i < read->node_count; i++)
     read->nodes[i].empty_rounds++;
-  const int64_t stalled_ns = time_monotonic_ns() - read->progress_ns;
+  const int64_t stalled_ns = time_running_ns() - read->progress_ns;
   const bool stalled =
       stalled_ns > STALL_MIN_NS && stalled_ns > (read->is_behind ? BEHIND_TIMEOUTS : STALL_TIMEOUTS) *
                                                     request_timeout_ns(process->options);
@@ -287,7 +329,7 @@ static void record_answer(struct final_read *read, struct node_progress *node, s
   node->answered_item = item;
   node->timed_out = false;
   read->progressed = true;
-  read->progress_ns = time_monotonic_ns();
+  read->progress_ns = time_running_ns();
   read->pause_ms = PAUSE_MIN_MS;
 }
 
@@ -316,7 +358,7 @@ static bool take_reply(struct final_read *read, struct client_session *session, 
     node->items[item] = ITEM_BEHIND;
   }
   if (state == READING_CONTINUES && reader->reading.offset > 0) /* A long log takes many polls. */
-    read->progress_ns = time_monotonic_ns();
+    read->progress_ns = time_running_ns();
   node->offsets[item] = reader->reading.offset;
   if (state == READING_ENDLESS) {
     node->items[item] = ITEM_ENDLESS;
@@ -326,8 +368,27 @@ static bool take_reply(struct final_read *read, struct client_session *session, 
   return state == READING_CONTINUES;
 }
 
+/* Like take_reply(), in a trial round. */
+static bool take_trial_reply(struct final_read *read, struct client_session *session,
+                             const struct reply *reply) {
+  struct reader_state *reader = &read->readers[session->index];
+  struct node_progress *node = &read->nodes[session->final_node - 1];
+  if (!reading_is_answer(&session->request.args, reply->outcome, &reply->answer)) {
+    node->misses++;
+    return false;
+  }
+  node->misses = 0;
+  reader->state += convergence_state_of(&reply->answer);
+  if (reading_learn(&reader->reading, reply->outcome, &reply->answer) == READING_CONTINUES)
+    return true;
+  convergence_note(read->trial, session->final_node - 1, reader->reading.item, reader->state);
+  return false;
+}
+
 bool final_read_still_waits(const struct client_session *session, const struct reply *reply) {
   const struct final_read *read = session->process->final_read;
+  if (read->trial)
+    return true;
   return reply->outcome == OUTCOME_OK && !read->is_last_round &&
          reading_is_behind(&read->readers[session->index].reading, &session->request.args, &reply->answer);
 }
@@ -342,7 +403,7 @@ void final_read_answered(struct client_session *session, const struct reply *rep
     return;
   }
   read->shared = node_reads_are_shared(process->node_reads, read->node_count);
-  if (take_reply(read, session, reply))
+  if (read->trial ? take_trial_reply(read, session, reply) : take_reply(read, session, reply))
     submit(read, session);
   else
     take_next_item(read, session);
@@ -356,7 +417,7 @@ void final_read_begin(struct client_process *process) {
   *read = (struct final_read){.process = process,
                               .item_count = read_plan_finish(process->plan),
                               .node_count = process->options->address_count,
-                              .progress_ns = time_monotonic_ns(),
+                              .progress_ns = time_running_ns(),
                               .pause_ms = PAUSE_MIN_MS};
   process->final_read = read;
   read->nodes = xcalloc(read->node_count, sizeof *read->nodes);
@@ -372,6 +433,15 @@ void final_read_begin(struct client_process *process) {
   }
   read->reader_count = process->session_count;
   read->readers = xcalloc(read->reader_count, sizeof *read->readers);
+  /* A trial would empty a queue. */
+  if (process->must_compare && (read->node_count == 1 || read_plan_drains(process->plan))) {
+    hold(read);
+    return;
+  }
+  const int64_t period_ns = process->options->live_within_ns;
+  if (process->must_compare)
+    read->trial = convergence_new(read->item_count, period_ns / QUIET_DIVISOR,
+                                  time_running_ns() + PROGRESS_PERIODS * period_ns);
   uv_timer_start(&process->round_timer, begin_round, 0, 0);
 }
 
@@ -384,6 +454,7 @@ void final_read_free(struct final_read *read) {
   }
   for (size_t i = 0; i < read->reader_count; i++)
     reading_free(&read->readers[i].reading);
+  convergence_free(read->trial);
   free(read->nodes);
   free(read->readers);
   free(read);

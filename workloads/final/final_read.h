@@ -9,8 +9,11 @@
  * end, unless the process stops first. */
 void final_read_begin(struct client_process *process);
 
-/* Returns true if a log ends too early, but its node has time left to catch up. Such a poll is not marked as
- * final, so that a history which ends here shows no loss. */
+/* Starts the final read proper, if its trial rounds have printed the event "compared". */
+void final_read_resume(struct final_read *read);
+
+/* Returns true in a trial round, or if a log ends too early but its node has time left to catch up. Such a
+ * read is not marked as final, so that a history which ends here shows no loss. */
 bool final_read_still_waits(const struct client_session *session, const struct reply *reply);
 
 /* Handles the result of the session's operation, which has already been written to the history. */

@@ -37,14 +37,19 @@ static struct call_counts *counts_of(struct tally *tally, const struct arguments
   return counts;
 }
 
+bool reply_is_checked_refusal(const struct arguments *args, const struct reply *reply) {
+  const struct operation call = {.arguments = args, .outcome = reply->outcome, .answer = &reply->answer};
+  return reply->outcome == OUTCOME_FAIL && reply->answer.code != ANSWER_UNSUPPORTED &&
+         !availability_is_refusal(&call);
+}
+
 void tally_count(struct tally *tally, const struct arguments *args, const struct reply *reply) {
   if (reply->answer.code == ANSWER_UNSUPPORTED)
     return;
   struct call_counts *counts = counts_of(tally, args, reply->node);
-  const struct operation call = {.arguments = args, .outcome = reply->outcome, .answer = &reply->answer};
   if (reply->outcome == OUTCOME_OK) {
     counts->ok++;
-  } else if (reply->outcome == OUTCOME_FAIL && !availability_is_refusal(&call)) {
+  } else if (reply_is_checked_refusal(args, reply)) {
     counts->checked++;
   } else {
     const struct text error =

@@ -13,6 +13,9 @@ struct tally {
   size_t count, capacity;
 };
 
+/* Returns true for a `fail` that shows the state, such as "held". */
+bool reply_is_checked_refusal(const struct arguments *args, const struct reply *reply);
+
 /* `reply->node` is the node of the call's client. */
 void tally_count(struct tally *tally, const struct arguments *args, const struct reply *reply);
 /* Notes a call that has been pending for long. `node` counts from 1. */

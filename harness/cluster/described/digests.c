@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "workloads/adapter.h"
 #include "workloads/workloads.h"
@@ -26,7 +27,9 @@ struct digests {
   size_t count, outstanding;
   struct node_digest nodes[CLUSTER_NODES_MAX];
   int64_t deadline_ns;
-  bool unknown; /* the client does not support the digest query */
+  int64_t quiet_ns, last_deadline_ns; /* how far progress moves the deadline, each time and in all */
+  size_t changes;                     /* of digests, in this round */
+  bool unknown;                       /* the client does not support the digest query */
   void (*done)(void *context, const struct digests_report *report);
   void *context;
 };
@@ -72,7 +75,7 @@ static void on_written(void *context, const struct reply *reply) {
   struct digests *digests = node->digests;
   node->accepted_write = reply->outcome == OUTCOME_OK || reply->answer.code == ANSWER_EXISTS;
   digests->outstanding--;
-  digests->deadline_ns = time_monotonic_ns() + system_scale_ns(digests->system, APPLY_WITHIN_NS);
+  digests->deadline_ns = time_running_ns() + system_scale_ns(digests->system, APPLY_WITHIN_NS);
 }
 
 /* Sends one write, under a name that the load does not use, to every node, because only the leader may accept
@@ -94,17 +97,29 @@ static bool send_write(struct digests *digests) {
   return true;
 }
 
+/* Without load, a digest changes because its node catches up. If all change, no node has the final state:
+ * they depend on something else, such as the time. */
+static void follow_progress(struct digests *digests) {
+  const int64_t until_ns = MIN(time_running_ns() + digests->quiet_ns, digests->last_deadline_ns);
+  if (digests->changes > 0 && digests->changes < digests->count && !digests->generator)
+    digests->deadline_ns = MAX(digests->deadline_ns, until_ns);
+  digests->changes = 0;
+}
+
 static void on_digest(void *context, const struct reply *reply) {
   struct node_digest *node = context;
   struct digests *digests = node->digests;
-  free(node->text);
+  char *previous = node->text;
   const struct text value = reply->answer.value;
   node->text = reply->outcome == OUTCOME_OK && value.data ? strndup(value.data, value.size) : NULL;
+  digests->changes += previous && node->text && strcmp(previous, node->text) != 0;
+  free(previous);
   digests->unknown = digests->unknown || reply->answer.code == ANSWER_UNSUPPORTED;
   if (--digests->outstanding > 0 || !digests->done)
     return;
+  follow_progress(digests);
   const struct digests_report report = report_of(digests);
-  if (!report.equal && !report.failure && time_monotonic_ns() < digests->deadline_ns)
+  if (!report.equal && !report.failure && time_running_ns() < digests->deadline_ns)
     return; /* the timer starts another round */
   if (report.comparable && !report.equal && !digests->generator && send_write(digests))
     return;
@@ -132,7 +147,9 @@ struct digests *digests_compare(uv_loop_t *loop, const struct system_description
   struct digests *digests = xcalloc(1, sizeof *digests);
   *digests = (struct digests){.system = system,
                               .count = count,
-                              .deadline_ns = time_monotonic_ns() + timeout_ns,
+                              .deadline_ns = time_running_ns() + timeout_ns,
+                              .quiet_ns = timeout_ns / QUIET_DIVISOR,
+                              .last_deadline_ns = time_running_ns() + PROGRESS_PERIODS * timeout_ns,
                               .done = done,
                               .context = context};
   for (size_t i = 0; i < count; i++)

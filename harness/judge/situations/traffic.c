@@ -243,7 +243,7 @@ static void take_operation(struct pass *pass, const struct operation *operation)
   const struct arguments request = operation_arguments(operation);
   const struct text output = operation_output(operation);
   const uint32_t shapes = shapes_of(&pass->traffic->shapes, &request);
-  const int64_t final_ns = pass->timeline->final_read.began_ns;
+  const int64_t final_ns = final_read_first_ns(&pass->timeline->final_read);
   const bool is_ok = operation->outcome == OUTCOME_OK;
   pass->operation = operation;
   pass->node = operation->node > 0 && operation->node <= CLUSTER_NODES_MAX ? operation->node : 0;

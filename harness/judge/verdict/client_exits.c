@@ -33,7 +33,7 @@ static bool is_unexplained(const struct run_evidence *evidence, const json_t *ex
   const int32_t node = node_number_of(document_string(exit, "node", ""));
   const int64_t connected_ns = document_integer(exit, "connected_ns", 0);
   /* A server may close the connections that were idle before the final read. */
-  const int64_t read_ns = evidence->timeline->final_read.began_ns;
+  const int64_t read_ns = final_read_first_ns(&evidence->timeline->final_read);
   if (connected_ns < read_ns && time_ns >= read_ns)
     return false;
   return time_ns > evidence->timeline->load_began_ns && connected_ns >= fault_free_ns &&

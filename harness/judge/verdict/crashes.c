@@ -11,6 +11,7 @@
 
 #define INSTALL_NS (250 * NS_PER_MS)
 #define ABORT_MAX_NS (60 * NS_PER_S) /* How long a node may take for its backtrace and core dump */
+#define LONG_STALL_NS NS_PER_S       /* A shorter stall expires no lease or session. */
 #define CRASHES_LISTED_MAX 100
 #define ANY_NODE (-1)
 
@@ -171,6 +172,22 @@ static const char *cause_of_slow_abort(const struct settings *settings, const st
   return NULL;
 }
 
+/* A stall of the machine pauses every node, and a server may exit because it has lost its session then. */
+static bool follows_stall(const struct settings *settings, const struct timeline *timeline,
+                          const struct history *history, const struct crash *crash) {
+  const int64_t grace_ns = system_scale_ns(settings->cluster.system, CRASH_AFTER_HEAL_NS);
+  for (size_t i = 0; i < timeline->stall_count; i++) {
+    const struct timeline_stall *stall = &timeline->stalls[i];
+    const int64_t since_ns = crash->time_ns - stall->to_ns;
+    if (strcmp(stall->of, "processors") != 0 || stall->to_ns - stall->from_ns < LONG_STALL_NS ||
+        crash->time_ns < stall->from_ns || since_ns > settings->live_within_ns)
+      continue;
+    if (!node_served_between(history, crash->node, stall->to_ns + grace_ns, crash->time_ns))
+      return true;
+  }
+  return false;
+}
+
 /* Returns the name of the fault after which the process that panicked had started, if no other fault
  * can be the cause. One can if it made the node's calls fail, was just hitting the node, or came once the
  * process had recovered. */
@@ -219,6 +236,9 @@ static const char *find_cause(struct listing *listing, const struct crash *crash
   const char *cause = cause_of(listing->settings, listing->timeline, listing->history, crash, previous);
   if (!cause)
     cause = cause_of_slow_abort(listing->settings, listing->timeline, listing->history, crash);
+  if (!cause && !crash->needs_failure &&
+      follows_stall(listing->settings, listing->timeline, listing->history, crash))
+    cause = "a stall of this machine";
   *previous = (struct last_crash){cause, crash->time_ns};
   return cause;
 }

@@ -157,9 +157,10 @@ bool judge_recovery(const struct run_evidence *evidence, struct judgement *judge
   char within[COUNT_TEXT_SIZE];
   if (!evidence->timeline->liveness_known || evidence->timeline->live)
     return false;
+  const int64_t waited_ns = document_integer(event, "waited_ns", evidence->settings->live_within_ns);
   struct entry *entry = add_violation(judgement, class_of_recovery(evidence->result),
                                       "Not live: the system did not recover within %s without faults",
-                                      duration_text(evidence->settings->live_within_ns, within));
+                                      duration_text(waited_ns, within));
   append_missing_nodes(evidence, nodes, entry);
   if (evidence->settings->cluster.system->reports_primary && !document_boolean(event, "leader", true))
     entry_append(entry, "; no node is the leader");
@@ -171,6 +172,12 @@ bool judge_recovery(const struct run_evidence *evidence, struct judgement *judge
   } else {
     entry_append(entry, ".");
   }
+  const char *active = document_string(event, "active_node", NULL);
+  if (active)
+    entry_say(
+        entry,
+        "It got more than the default time, because %s seemed to make progress; --live-within sets a fixed one.",
+        active);
   return true;
 }
 

@@ -335,7 +335,8 @@ struct strength strength_measure(const struct history *history, const struct tim
       strength.contacted_nodes |= UINT64_C(1) << operation->node;
       strength.serving_nodes |= (uint64_t)checked << operation->node;
     }
-    if (timeline->final_read.began_ns != 0 && operation->invoke_time_ns >= timeline->final_read.began_ns)
+    const int64_t read_ns = final_read_first_ns(&timeline->final_read);
+    if (read_ns != 0 && operation->invoke_time_ns >= read_ns)
       continue;
     if (!checked && operation->invoke_time_ns < start_ns)
       continue;

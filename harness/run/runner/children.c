@@ -46,6 +46,17 @@ static bool may_deny_space(const json_t *event) {
          fault->kind == FAULT_DISK_ERROR_ONCE || fault->kind == FAULT_STORE_FULL;
 }
 
+static void note_restarts(struct runner *runner, const json_t *event) {
+  const struct fault *fault = catalogue_find(document_string(event, "fault", ""));
+  if (!fault || !(fault->touches & TOUCHES_PROCESSES) || fault->kind == FAULT_PAUSE)
+    return;
+  size_t i;
+  const json_t *target;
+  json_array_foreach(json_object_get(event, "targets"), i, target) {
+    recovery_note_restart(&runner->recovery, json_string_value(target), runner->fault_healed_ns);
+  }
+}
+
 static void handle_fault(struct runner *runner, const json_t *event) {
   char text[sizeof runner->faults[0]];
   fault_text(event, text, sizeof text);
@@ -54,7 +65,7 @@ static void handle_fault(struct runner *runner, const json_t *event) {
     runner->plan->outcome->had_space_fault |= may_deny_space(event);
     runner_send_clients(runner, "fault\n");
     service_note_fault(&runner->service, time_monotonic_ns());
-    listening_forget(&runner->listening);
+    inspector_forget(&runner->inspector);
   }
   runner_extend_heal(runner);
   runner_note_overtime(runner, event);
@@ -65,6 +76,7 @@ static void handle_fault(struct runner *runner, const json_t *event) {
   if (strcmp(phase, "healed") != 0)
     return;
   runner->fault_healed_ns = document_integer(event, "time_ns", 0);
+  note_restarts(runner, event);
   for (size_t i = 0; i < runner->fault_count; i++)
     if (strcmp(runner->faults[i], text) == 0) {
       runner->fault_count--;
@@ -151,7 +163,7 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
 static void handle_node(struct runner *runner, const json_t *event) {
   const struct system_description *system = runner->plan->settings->cluster.system;
   char *description = owner_loss(runner->plan->run, event, system);
-  listening_forget(&runner->listening);
+  inspector_forget(&runner->inspector);
   if (description && strcmp(document_string(event, "state", ""), "lost") == 0)
     runner_fail(runner, "%s", description);
   else if (description && (runner->phase < ENDING || system->traits.exits_cleanly))
@@ -293,7 +305,7 @@ static void notify_follower(struct runner *runner, const struct runner_client *c
  * than the stall threshold, because its completion timestamps are then late too. */
 static void handle_written(struct runner_client *client, int64_t written_ns) {
   const struct watch *watch = &client->runner->watch;
-  if (watch->watching && client->written_ns != 0 &&
+  if (watch->is_strict && client->written_ns != 0 &&
       written_ns - client->written_ns > CLIENT_STATS_MS * NS_PER_MS + watch->stall_ns)
     runner_note_stall(client->runner, client->child.name, client->written_ns, written_ns);
   client->written_ns = written_ns;
@@ -302,7 +314,7 @@ static void handle_written(struct runner_client *client, int64_t written_ns) {
 /* A client that cannot connect also gets prompt errors, so an error counts as a response only if the node is
  * listening on its port. */
 static int64_t last_response_ns(struct runner *runner, size_t node, int64_t ok_ns, int64_t error_ns) {
-  return error_ns > ok_ns && listening_at(&runner->listening, node) ? error_ns : ok_ns;
+  return error_ns > ok_ns && inspector_listens(&runner->inspector, node) ? error_ns : ok_ns;
 }
 
 /* Feeds a client's per-node results to the recovery check. `nodes` holds the last success and the last error
@@ -393,6 +405,10 @@ static void on_client_line(struct child *child, const char *text) {
     client->has_read = true;
   if (strcmp(kind, "final-read") == 0 && json_object_get(event, "node"))
     recovery_note_unread(&runner->recovery, document_string(event, "node", "?"));
+  if (strcmp(kind, "compared") == 0)
+    client->has_compared = true;
+  if (strcmp(kind, "replicas-differ") == 0)
+    runner_announce(runner, "the replicas still differ");
   if (strcmp(kind, "client-exit") == 0)
     handle_client_exit(client, event);
   if (strcmp(kind, "error") == 0)
@@ -530,7 +546,7 @@ void runner_start_clients(struct runner *runner) {
   runner->clients_began_ns = time_monotonic_ns();
   for (size_t i = 0; i < json_array_size(runner->addresses); i++) {
     const json_t *node = json_array_get(runner->addresses, i);
-    listening_add_node(&runner->listening, document_string(node, "node", "?"),
+    inspector_add_node(&runner->inspector, document_string(node, "node", "?"),
                        document_string(node, "address", ""));
   }
   if (runner->plan->settings->online)

@@ -4,7 +4,7 @@
 #include "harness/run/runner/internal.h"
 
 void runner_note_crowd(struct runner *runner) {
-  const int64_t now_ns = time_monotonic_ns();
+  const int64_t now_ns = time_running_ns();
   if (crowd_has(crowd_member(), CROWD_RUNNING))
     runner->crowd.running_ns = runner->crowd.present_ns = now_ns;
   else if (crowd_has(crowd_member(), CROWD_WAITING))
@@ -12,7 +12,7 @@ void runner_note_crowd(struct runner *runner) {
 }
 
 static bool was_within(int64_t time_ns, int64_t period_ns) {
-  return time_ns != 0 && time_monotonic_ns() - time_ns < period_ns;
+  return time_ns != 0 && time_running_ns() - time_ns < period_ns;
 }
 
 enum crowd_verdict runner_await_crowd(struct runner *runner, int64_t period_ns) {
@@ -24,7 +24,7 @@ enum crowd_verdict runner_await_crowd(struct runner *runner, int64_t period_ns) 
     live_print(&runner->live, "the system has not recovered yet; it gets more time, without the other runs");
     crowd_enter(crowd_member(), CROWD_WAITING);
     /* It gets a whole period, even if all other runs are already waiting. */
-    crowd->running_ns = time_monotonic_ns();
+    crowd->running_ns = time_running_ns();
     crowd->is_waiting = true;
   }
   /* Runs that all wait may be overloading each other. One stays, and so decides between overload and a hang.

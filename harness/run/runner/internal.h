@@ -5,7 +5,8 @@
 #include <uv.h>
 
 #include "harness/common/live.h"
-#include "harness/run/runner/listening.h"
+#include "harness/run/runner/inspector.h"
+#include "harness/run/runner/patience.h"
 #include "harness/run/runner/recovery.h"
 #include "harness/run/runner/rejoin.h"
 #include "harness/run/runner/runner.h"
@@ -25,6 +26,7 @@ enum run_phase {
   FINAL,
   PAUSING,
   SETTLING,
+  CONVERGING,
   READING,
   RECHECKING,
   DRAINING,
@@ -36,6 +38,7 @@ struct runner_client {
   struct child child;
   struct runner *runner;
   bool is_idle;         /* it has completed the last operation of the load */
+  bool has_compared;    /* it no longer waits for the replicas to agree */
   bool ready, has_read; /* has_read: the client has completed its final read */
   int64_t ok, fail, info, last_ok_ns, written_ns;
   int64_t writes_ok, last_write_ns, last_refused_write_ns;
@@ -67,8 +70,12 @@ struct runner {
   bool cluster_ready, settled, interrupted, failed, finished, violated, not_live;
   int64_t began_ns, clients_began_ns, healed_ns, load_began_ns;
   int64_t fault_healed_ns; /* the end of the last fault, which may be long before `healed_ns` */
-  int64_t recover_by_ns;   /* the deadline for the recovery after the last heal */
   int64_t retransmit_ns;   /* the last TCP retransmission that was pending at `healed_ns` */
+  /* These, and the times of `overtime`, `crowd` and `patience`, are those of time_running_ns(). */
+  int64_t deadline_ns;   /* of the phase */
+  int64_t recover_by_ns; /* the deadline for the recovery after the last heal */
+  int64_t look_due_ns;   /* when the nodes' work is measured next */
+  struct patience patience;
   char primary[16];
   uint64_t term;
   char faults[FAULTS_SHOWN_MAX][96];
@@ -88,7 +95,7 @@ struct runner {
   } overtime;
   struct runner_crowd crowd;
   struct error unrestored; /* Why the initial members are not back; its code is 0 if they are */
-  struct listening listening;
+  struct inspector inspector;
   int64_t totals[RATE_WINDOW];
   size_t ticks;
   int64_t log_bytes; /* the total size of the nodes' logs, as last recorded */
@@ -106,6 +113,9 @@ void runner_enter(struct runner *runner, enum run_phase phase);
 
 /* Enters the next phase if the current one is complete. */
 void runner_advance(struct runner *runner);
+
+/* Sets the deadline of the phase. A stall of the machine does not count towards it. */
+void runner_set_deadline(struct runner *runner, int64_t after_ns);
 
 /* Restarts the deadline of the healing phase, because a drifted clock is still returning to the true time. */
 void runner_await_clocks(struct runner *runner);
@@ -130,6 +140,17 @@ void runner_start_clients(struct runner *runner);
 void runner_note_wall_clock(struct runner *runner);
 void runner_note_log_sizes(struct runner *runner);
 
+/* recovering.c */
+void runner_begin_recovery(struct runner *runner);
+/* Call this several times a second. It extends the deadline while the nodes make progress. */
+void runner_watch_recovery(struct runner *runner);
+void runner_take_survey(void *context, unsigned topics);
+/* Returns the time allowed for a recovery that begins now, without any such extension. */
+int64_t runner_recovery_time_ns(const struct runner *runner);
+int64_t runner_backoff_left_ns(const struct runner *runner);
+/* Adds the extension, if there was one, to the event of a missed recovery. */
+void runner_describe_patience(const struct runner *runner, json_t *event);
+
 /* crowded.c. Call the first several times a second. */
 void runner_note_crowd(struct runner *runner);
 /* After a missed deadline, call this until the system recovers or the wait is over. */
@@ -142,6 +163,8 @@ enum crowd_verdict runner_await_crowd(struct runner *runner, int64_t period_ns);
 /* Ends that wait, if there was one, because the system has recovered. */
 void runner_rejoin_crowd(struct runner *runner);
 
+/* Shows why a phase goes on (overtime.c). */
+void runner_announce(struct runner *runner, const char *reason);
 /* overtime.c. After --time, call the first until it returns false or the phase has ended. It gives up if the
  * nemesis is silent for `limit_ns`. Pass the events of faults and of the overtime to the second. */
 bool runner_awaits_faults(struct runner *runner, int64_t limit_ns);

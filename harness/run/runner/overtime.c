@@ -1,6 +1,7 @@
 /* overtime.c: extends the load while evidence is missing that the run can still gather. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "harness/common/document.h"
 #include "harness/run/runner/internal.h"
@@ -12,7 +13,7 @@
  * --live-within. */
 #define REJOIN_FACTOR 3
 
-static void announce(struct runner *runner, const char *reason) {
+void runner_announce(struct runner *runner, const char *reason) {
   if (strcmp(runner->overtime.reason, reason) == 0)
     return;
   snprintf(runner->overtime.reason, sizeof runner->overtime.reason, "%s", reason);
@@ -22,17 +23,19 @@ static void announce(struct runner *runner, const char *reason) {
 /* ---- Faults ---- */
 
 /* More faults show nothing on a system that has stopped serving. */
-static bool has_stopped_serving(const struct runner *runner, int64_t now_ns) {
+static bool has_stopped_serving(const struct runner *runner) {
   int64_t served_ns = runner->fault_healed_ns;
   for (size_t i = 0; i < runner->client_count; i++)
     if (runner->clients[i].last_ok_ns > served_ns)
       served_ns = runner->clients[i].last_ok_ns;
-  return runner->fault_count == 0 && now_ns - served_ns > runner->plan->settings->live_within_ns;
+  /* The system could serve nothing during a stall of the machine. */
+  served_ns = MAX(served_ns, runner->watch.stalled_ns);
+  return runner->fault_count == 0 && time_monotonic_ns() - served_ns > runner->plan->settings->live_within_ns;
 }
 
 bool runner_awaits_faults(struct runner *runner, int64_t limit_ns) {
-  const int64_t now_ns = time_monotonic_ns();
-  if (runner->awaits_write || runner->violated || has_stopped_serving(runner, now_ns))
+  const int64_t now_ns = time_running_ns();
+  if (runner->awaits_write || runner->violated || has_stopped_serving(runner))
     return false;
   if (runner->overtime.progress_ns == 0) {
     runner->overtime.progress_ns = now_ns;
@@ -44,9 +47,9 @@ bool runner_awaits_faults(struct runner *runner, int64_t limit_ns) {
 void runner_note_overtime(struct runner *runner, const json_t *event) {
   if (runner->phase != RUNNING || runner->overtime.progress_ns == 0)
     return;
-  runner->overtime.progress_ns = time_monotonic_ns();
+  runner->overtime.progress_ns = time_running_ns();
   if (document_is(event, "event", "overtime"))
-    announce(runner, document_string(event, "reason", "?"));
+    runner_announce(runner, document_string(event, "reason", "?"));
   else if (document_is(event, "event", "finished"))
     runner_enter(runner, HEALING);
 }
@@ -84,7 +87,7 @@ static int first_awaited(const struct runner *runner) {
 }
 
 void runner_count_traffic(struct runner *runner) {
-  const int64_t now_ns = time_monotonic_ns();
+  const int64_t now_ns = time_running_ns();
   if (runner->phase != FINAL || now_ns < runner->overtime.count_due_ns || first_awaited(runner) < 0)
     return;
   runner->overtime.count_due_ns = now_ns + TRAFFIC_WINDOW_NS;
@@ -96,11 +99,11 @@ bool runner_awaits_followers(struct runner *runner) {
   char reason[sizeof runner->overtime.reason];
   const struct settings *settings = runner->plan->settings;
   const int64_t deadline_ns = runner->recover_by_ns + (REJOIN_FACTOR - 1) * settings->live_within_ns;
-  if (node < 0 || time_monotonic_ns() >= deadline_ns || strict_allows(&settings->strict, "rejoin"))
+  if (node < 0 || time_running_ns() >= deadline_ns || strict_allows(&settings->strict, "rejoin"))
     return false;
   snprintf(reason, sizeof reason, "%s has not shown yet that it is back in the cluster",
            name_of(runner, (size_t)node));
-  announce(runner, reason);
+  runner_announce(runner, reason);
   return true;
 }
 

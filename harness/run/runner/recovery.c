@@ -137,6 +137,10 @@ void recovery_note_crash(struct recovery *recovery, const char *name, int64_t no
   node->stable_ns = now_ns + RESTART_NS + (uptime_ns < scaled(recovery, UPTIME_MAX_NS) ? 2 * uptime_ns : 0);
 }
 
+void recovery_note_restart(struct recovery *recovery, const char *name, int64_t now_ns) {
+  find(recovery, name)->restart_ns = now_ns;
+}
+
 void recovery_note_reachable(struct recovery *recovery, const char *name, bool reachable) {
   find(recovery, name)->unreachable = !reachable;
 }
@@ -181,6 +185,21 @@ bool recovery_is_complete(const struct recovery *recovery, int64_t now_ns) {
   for (size_t i = 0; i < recovery->count; i++)
     if (state_of(recovery, &recovery->nodes[i], now_ns))
       return false;
+  return true;
+}
+
+bool recovery_is_starting(struct recovery *recovery, const char *name) {
+  const struct recovery_node *node = find(recovery, name);
+  return node->restart_ns > node->ok_ns && node->restart_ns > node->crash_ns;
+}
+
+bool recovery_awaits(struct recovery *recovery, const char *name, int64_t now_ns) {
+  /* The work of a healthy follower must not buy time for a dead node. */
+  if (recovery_is_complete(recovery, now_ns))
+    return !recovery_has_served(recovery, name);
+  for (size_t i = 0; i < recovery->count; i++)
+    if (recovery->nodes[i].ok_ns > recovery->healed_ns)
+      return state_of(recovery, find(recovery, name), now_ns);
   return true;
 }
 

@@ -31,6 +31,7 @@ struct recovery_node {
   int64_t response_ns; /* time of its last ok or prompt refusal; 0 if there was none */
   char error[200];     /* the last error that its clients got since its last success */
   int64_t crash_ns;    /* time of its last crash; 0 if there was none */
+  int64_t restart_ns;  /* when a fault last restarted it; 0 if none did */
   int64_t stable_ns;   /* time at which it counts as recovered, unless it crashes again */
   bool refuses;        /* it was seen to refuse a request while it listened on its port */
   bool probed;         /* it gets reads after the final read, and its responses can be recognized */
@@ -76,11 +77,19 @@ void recovery_note_unread(struct recovery *recovery, const char *node);
 void recovery_note_final_read(struct recovery *recovery, int64_t now_ns);
 
 void recovery_note_crash(struct recovery *recovery, const char *node, int64_t now_ns);
+void recovery_note_restart(struct recovery *recovery, const char *node, int64_t now_ns);
 void recovery_note_reachable(struct recovery *recovery, const char *node, bool reachable);
 void recovery_note_last_heal(struct recovery *recovery, int64_t now_ns);
 
 /* Returns true if the node has had an ok since the last heal. */
 bool recovery_has_served(const struct recovery *recovery, const char *node);
+
+/* Returns true if a fault has restarted the node, and it has neither served nor crashed since. */
+bool recovery_is_starting(struct recovery *recovery, const char *node);
+
+/* Returns true if the recovery may depend on the node: it has not served since the heal, and no
+ * other node is known to be the cause. */
+bool recovery_awaits(struct recovery *recovery, const char *node, int64_t now_ns);
 
 /* Returns the time of the node's last ok or prompt refusal, or 0. */
 int64_t recovery_last_response_ns(struct recovery *recovery, const char *node);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "base/process/sockets.h"
 #include "harness/cluster/described/supervisor.h"
 #include "harness/cluster/owner.h"
 #include "harness/cluster/stacks.h"
@@ -21,6 +22,7 @@
 #include "harness/judge/verdict/requested.h"
 #include "harness/run/runner/internal.h"
 #include "harness/store/store.h"
+#include "workloads/workloads.h"
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
 /* A short --live-within says how fast a system must recover. Its first start may take longer. */
@@ -28,7 +30,8 @@
 #define HOSTS_READY_TIMEOUT_NS (180 * NS_PER_S) /* allows for an ssh login on each host */
 #define HEAL_MARGIN_NS (15 * NS_PER_S)          /* beyond the nemesis's own limit */
 #define DRAIN_TIMEOUT_NS (30 * NS_PER_S)
-#define COMPARE_TIMEOUT_NS (3 * OWNER_COMPARE_NS) /* allows for a last round of slow queries */
+#define COMPARE_TIMEOUT_NS                                                                                   \
+  ((PROGRESS_PERIODS + 2) * OWNER_COMPARE_NS) /* allows for a last round of slow queries */
 #define END_TIMEOUT_NS (30 * NS_PER_S)
 #define READ_SILENCE_NS (60 * NS_PER_S) /* how long the final read may make no progress */
 /* After an interrupt, the clients and then the nemesis each get this long before they are killed. */
@@ -45,6 +48,7 @@ static const char *const phase_names[] = {"starting",
                                           "load without faults",
                                           "ending the load",
                                           "waiting for reads to catch up",
+                                          "waiting for replicas to agree",
                                           "final read",
                                           "checking recovery again",
                                           "clients finish",
@@ -103,8 +107,6 @@ static void finish(struct runner *runner) {
   uv_close((uv_handle_t *)&runner->terminate, NULL);
 }
 
-static void set_deadline(struct runner *runner, int64_t after_ns);
-
 static int64_t scaled_ns(const struct runner *runner, int64_t timeout_ns) {
   return system_scale_ns(runner->plan->settings->cluster.system, timeout_ns);
 }
@@ -123,12 +125,12 @@ static int64_t heal_time_ns(const struct runner *runner) {
 
 void runner_extend_heal(struct runner *runner) {
   if (runner->phase == HEALING)
-    set_deadline(runner, heal_time_ns(runner));
+    runner_set_deadline(runner, heal_time_ns(runner));
 }
 
 void runner_extend_start(struct runner *runner, int64_t extra_ns) {
   assert(runner->phase == STARTING);
-  set_deadline(runner, ready_timeout_ns(runner) + extra_ns);
+  runner_set_deadline(runner, ready_timeout_ns(runner) + extra_ns);
 }
 
 static bool all_clients_ready(const struct runner *runner) {
@@ -148,6 +150,13 @@ static bool all_clients_ok_since(const struct runner *runner, int64_t since_ns) 
 static bool all_clients_idle(const struct runner *runner) {
   for (size_t i = 0; i < runner->client_count; i++)
     if (!runner->clients[i].is_idle)
+      return false;
+  return true;
+}
+
+static bool all_clients_have_compared(const struct runner *runner) {
+  for (size_t i = 0; i < runner->client_count; i++)
+    if (!runner->clients[i].has_compared)
       return false;
   return true;
 }
@@ -187,35 +196,16 @@ static bool has_recovered(const struct runner *runner) {
          recovery_is_complete(&runner->recovery, time_monotonic_ns()) && !refuses_writes(runner);
 }
 
-/* TCP doubles its retransmission timeout, so a connection may stay silent long after a partition has healed.
- */
-static int64_t backoff_left_ns(const struct runner *runner) {
-  const int64_t left_ns = runner->retransmit_ns - time_monotonic_ns();
-  return left_ns > 0 ? left_ns : 0;
-}
-
 /* Returns the idle time before the final read. A level without stale reads needs none, unless a backoff would
  * take up much of the time in which replicas must become equal. The replicas of a log may always lag. */
 static int64_t settle_time_ns(const struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
-  const int64_t settle_ns = settings_settle_ns(settings), backoff_ns = backoff_left_ns(runner);
+  const int64_t settle_ns = settings_settle_ns(settings), backoff_ns = runner_backoff_left_ns(runner);
   const bool delays_digests =
       settings->cluster.system->reports_digest && backoff_ns > scaled_ns(runner, OWNER_COMPARE_NS) / 2;
   return settle_ns > 0 || delays_digests || settings->consistency.level == CONSISTENCY_LOG
              ? backoff_ns + settle_ns
              : 0;
-}
-
-/* Returns the time allowed for recovery. For other systems it includes the clients' startup time, because a
- * client that was replaced after a fault must start again, and that delay is not the system's. Neither is the
- * backoff after a partition whose length Assay has chosen. */
-static int64_t recovery_time_ns(const struct runner *runner) {
-  const struct settings *settings = runner->plan->settings;
-  const int64_t client_start_ns = runner->load_began_ns - runner->clients_began_ns;
-  const int64_t backoff_ns =
-      settings->fault_duration_given || settings->schedule ? 0 : backoff_left_ns(runner);
-  return settings->live_within_ns + backoff_ns +
-         (settings->cluster.system->traits.has_linked_client ? 0 : client_start_ns);
 }
 
 /* Without a client at each node, a function may merely have moved to another leader. */
@@ -228,12 +218,12 @@ static void write_stacks(struct runner *runner);
 
 /* Declares that the system is not live, unless other runs may have slowed it. */
 static void miss_recovery(struct runner *runner) {
-  const int64_t period_ns = recovery_time_ns(runner);
+  const int64_t period_ns = runner_recovery_time_ns(runner);
   /* Overload does not explain a node that keeps panicking. */
   const bool has_panicked = runner->panic_ns > runner->healed_ns;
   const enum crowd_verdict crowd = has_panicked ? CROWD_WAS_ABSENT : runner_await_crowd(runner, period_ns);
   if (crowd == CROWD_IS_AWAITED) {
-    set_deadline(runner, TICK_MS * NS_PER_MS);
+    runner_set_deadline(runner, TICK_MS * NS_PER_MS);
     return;
   }
   if (runner->phase != FINAL)
@@ -246,10 +236,12 @@ static void miss_recovery(struct runner *runner) {
   if (runner->phase == FINAL)
     service_add_missing(&runner->service, now_ns, nodes);
   runner->not_live = runner->plan->outcome->had_outage = true;
-  runner_note(runner,
-              json_pack("{s:s, s:b, s:b, s:b, s:b, s:o, s:b}", "event", "live", "live", false, "writes",
-                        !refuses_writes(runner), "settled", runner->settled, "leader",
-                        runner->primary[0] != '\0', "nodes", nodes, "crowded", crowd == CROWD_WAS_PRESENT));
+  json_t *event =
+      json_pack("{s:s, s:b, s:b, s:b, s:b, s:o, s:b}", "event", "live", "live", false, "writes",
+                !refuses_writes(runner), "settled", runner->settled, "leader", runner->primary[0] != '\0',
+                "nodes", nodes, "crowded", crowd == CROWD_WAS_PRESENT);
+  runner_describe_patience(runner, event);
+  runner_note(runner, event);
   runner_enter(runner, DRAINING);
 }
 
@@ -303,7 +295,16 @@ static void start_faults(struct runner *runner) {
                          requested_any_fault(settings);
   if (!runner->awaits_write || !requested_random_faults(settings))
     child_write(&runner->nemesis, "start\n"); /* The nemesis ignores a second one. */
-  set_deadline(runner, settings->time_ns);
+  runner_set_deadline(runner, settings->time_ns);
+}
+
+/* Only the bounds of availability need short stalls, and those of the disk. */
+static void start_watch(struct runner *runner) {
+  const struct settings *settings = runner->plan->settings;
+  const bool has_bounds = settings->availability != AVAILABILITY_OFF;
+  watch_start(&runner->watch, &runner->loop, has_bounds ? runner->plan->run : NULL,
+              has_bounds ? bounds_stall_ns(settings->availability_response_ns) : TIME_STALL_NS,
+              runner_note_stall, runner);
 }
 
 /* Called after every event from a child. */
@@ -328,6 +329,10 @@ void runner_advance(struct runner *runner) {
   case PAUSING:
     if (all_clients_idle(runner))
       runner_enter(runner, SETTLING);
+    break;
+  case CONVERGING:
+    if (all_clients_have_compared(runner))
+      runner_enter(runner, READING);
     break;
   case READING:
     if (all_clients_have_read(runner) && runner->data_clients_running == 0)
@@ -375,22 +380,17 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     runner->load_began_ns = now_ns;
     runner->plan->outcome->ending = RUNNER_RUNNING;
     start_faults(runner);
-    if (runner->plan->settings->availability != AVAILABILITY_OFF)
-      watch_start(&runner->watch, &runner->loop, runner->plan->run,
-                  bounds_stall_ns(runner->plan->settings->availability_response_ns), runner_note_stall,
-                  runner);
+    start_watch(runner);
+    inspector_listens(&runner->inspector, 0); /* Learns which nodes use their ports. */
     break;
   case HEALING:
     if (runner->awaits_write && requested_random_faults(runner->plan->settings))
       runner_note(runner, json_pack("{s:s, s:I}", "event", "awaited-write", "time_ns", (json_int_t)now_ns));
     child_write(&runner->nemesis, "stop\n");
-    set_deadline(runner, heal_time_ns(runner));
+    runner_set_deadline(runner, heal_time_ns(runner));
     break;
   case RECOVERING:
-    if (runner->had_network_fault && !runner->plan->settings->cluster.system->traits.recovers_promptly)
-      runner->retransmit_ns = listening_last_retransmission_ns(&runner->listening);
-    runner->recover_by_ns = now_ns + recovery_time_ns(runner);
-    set_deadline(runner, recovery_time_ns(runner));
+    runner_begin_recovery(runner);
     break;
   case FINAL:
     runner_note(runner, json_pack("{s:s, s:b, s:b}", "event", "live", "live", true, "all_nodes_responded",
@@ -398,27 +398,31 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     runner_send_clients(runner, "recovered\n");
     service_begin_judging(&runner->service);
     runner_count_traffic(runner);
-    set_deadline(runner, final_load_ns(runner, now_ns));
+    runner_set_deadline(runner, final_load_ns(runner, now_ns));
     break;
   case PAUSING:
     runner_send_clients(runner, "pause\n");
-    set_deadline(runner, drain_time_ns(runner));
+    runner_set_deadline(runner, drain_time_ns(runner));
     break;
   case SETTLING: /* The loop's clock is coarser than that of the history. */
-    set_deadline(runner, settle_time_ns(runner) + 10 * NS_PER_MS);
+    runner_set_deadline(runner, settle_time_ns(runner) + 10 * NS_PER_MS);
+    break;
+  case CONVERGING:
+    runner_send_clients(runner, "compare\n");
+    runner_set_deadline(runner, read_silence_ns(runner));
     break;
   case READING:
     runner_send_clients(runner, "read\n");
     for (size_t i = 0; i < runner->data_client_count; i++)
       child_write(&runner->data_clients[i], "read\n");
-    set_deadline(runner, read_silence_ns(runner));
+    runner_set_deadline(runner, read_silence_ns(runner));
     break;
   case RECHECKING:
-    listening_forget(&runner->listening);
+    inspector_forget(&runner->inspector);
     recovery_note_final_read(&runner->recovery, now_ns);
     if (!recovery_is_complete(&runner->recovery, now_ns))
       runner_send_clients(runner, "probe\n");
-    set_deadline(runner, recovery_time_ns(runner));
+    runner_set_deadline(runner, runner_recovery_time_ns(runner));
     break;
   case DRAINING:
     for (size_t i = 0; i < runner->client_count; i++)
@@ -426,15 +430,15 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     for (size_t i = 0; i < runner->data_client_count; i++)
       child_kill(&runner->data_clients[i]);
     child_kill(&runner->probe);
-    set_deadline(runner, drain_time_ns(runner));
+    runner_set_deadline(runner, drain_time_ns(runner));
     break;
   case COMPARING:
     child_write(&runner->nemesis, "compare\n");
-    set_deadline(runner, scaled_ns(runner, COMPARE_TIMEOUT_NS));
+    runner_set_deadline(runner, scaled_ns(runner, COMPARE_TIMEOUT_NS));
     break;
   case ENDING:
     child_write(&runner->nemesis, "end\n");
-    set_deadline(runner, end_time_ns(runner));
+    runner_set_deadline(runner, end_time_ns(runner));
     break;
   }
   runner_advance(runner);
@@ -446,7 +450,7 @@ void runner_await_clocks(struct runner *runner) {
   if (!runner->awaited_clocks)
     live_print(&runner->live, "waiting for drifted clocks to return to the true time");
   runner->awaited_clocks = true;
-  set_deadline(runner, heal_time_ns(runner));
+  runner_set_deadline(runner, heal_time_ns(runner));
 }
 
 static struct stacks begin_stacks(const struct runner *runner, const char *why) {
@@ -507,13 +511,15 @@ static void fail_to_start(struct runner *runner) {
  * that looked successful. */
 static void end_final_load(struct runner *runner) {
   const int64_t now_ns = time_monotonic_ns();
-  const bool has_time = now_ns < runner->recover_by_ns + runner->plan->settings->final_ns;
+  const bool has_time = time_running_ns() < runner->recover_by_ns + runner->plan->settings->final_ns;
   const enum service_state functions = state_of_functions(runner, now_ns);
   const bool functions_work = functions == SERVICE_WORKS || (functions == SERVICE_DOUBTFUL && !has_time);
   const bool is_live =
       recovery_is_complete(&runner->recovery, now_ns) && !refuses_writes(runner) && functions_work;
-  if (is_live ? runner_awaits_followers(runner) : has_time) {
-    set_deadline(runner, TICK_MS * NS_PER_MS);
+  /* The time before the final read depends on the retransmissions. */
+  if (inspector_is_pending(&runner->inspector, SURVEY_RETRANSMISSIONS) ||
+      (is_live ? runner_awaits_followers(runner) : has_time)) {
+    runner_set_deadline(runner, TICK_MS * NS_PER_MS);
   } else if (is_live) {
     runner_note_followers(runner);
     runner_enter(runner, settle_time_ns(runner) > 0 ? PAUSING : READING);
@@ -522,8 +528,7 @@ static void end_final_load(struct runner *runner) {
   }
 }
 
-static void on_deadline(uv_timer_t *timer) {
-  struct runner *runner = timer->data;
+static void on_deadline(struct runner *runner) {
   const bool is_planned = runner->phase == RUNNING || runner->phase == FINAL || runner->phase == SETTLING;
   const bool may_get_time = runner->phase == RECOVERING || runner->phase == RECHECKING;
   if (!is_planned && !may_get_time && !runner->interrupted)
@@ -534,7 +539,7 @@ static void on_deadline(uv_timer_t *timer) {
     break;
   case RUNNING:
     if (runner_awaits_faults(runner, heal_time_ns(runner)))
-      set_deadline(runner, TICK_MS * NS_PER_MS);
+      runner_set_deadline(runner, TICK_MS * NS_PER_MS);
     else
       runner_enter(runner, HEALING);
     break;
@@ -554,8 +559,9 @@ static void on_deadline(uv_timer_t *timer) {
                 (int)(drain_time_ns(runner) / NS_PER_S), runner->plan->run);
     break;
   case SETTLING:
-    runner_enter(runner, READING);
+    runner_enter(runner, settings_settles_by_default(runner->plan->settings) ? CONVERGING : READING);
     break;
+  case CONVERGING:
   case READING:
     runner_enter(runner, DRAINING); /* The verdict reports the final read as incomplete. */
     break;
@@ -582,10 +588,20 @@ static void on_deadline(uv_timer_t *timer) {
   }
 }
 
-static void set_deadline(struct runner *runner, int64_t after_ns) {
-  const int64_t after_ms = (after_ns + NS_PER_MS - 1) / NS_PER_MS;
+static void on_timer(uv_timer_t *timer) {
+  struct runner *runner = timer->data;
+  const int64_t left_ns = runner->deadline_ns - time_running_ns();
+  if (left_ns > 0)
+    runner_set_deadline(runner, left_ns);
+  else
+    on_deadline(runner);
+}
+
+void runner_set_deadline(struct runner *runner, int64_t after_ns) {
+  const int64_t after_ms = (MAX(after_ns, 0) + NS_PER_MS - 1) / NS_PER_MS;
+  runner->deadline_ns = time_running_ns() + after_ns;
   uv_update_time(&runner->loop);
-  uv_timer_start(&runner->deadline, on_deadline, (uint64_t)after_ms, 0);
+  uv_timer_start(&runner->deadline, on_timer, (uint64_t)after_ms, 0);
 }
 
 /* ---- The loop ---- */
@@ -610,8 +626,8 @@ static void on_tick(uv_timer_t *timer) {
   int64_t *oldest = &runner->totals[runner->ticks++ % RATE_WINDOW];
   if (runner->ticks > RATE_WINDOW)
     status.rate = (total - *oldest) * 1000 / (TICK_MS * RATE_WINDOW);
-  if (runner->phase == READING && total > *oldest)
-    set_deadline(runner, read_silence_ns(runner));
+  if ((runner->phase == CONVERGING || runner->phase == READING) && total > *oldest)
+    runner_set_deadline(runner, read_silence_ns(runner));
   *oldest = total;
   char faults[FAULTS_SHOWN_MAX * sizeof runner->faults[0]] = "";
   size_t used = 0;
@@ -629,6 +645,7 @@ static void on_tick(uv_timer_t *timer) {
   runner_check_space(runner);
   runner_note_crowd(runner);
   runner_count_traffic(runner);
+  runner_watch_recovery(runner);
 }
 
 static void on_signal(uv_signal_t *handle, int number) {
@@ -647,7 +664,7 @@ static void on_signal(uv_signal_t *handle, int number) {
   else if (runner->phase == COMPARING)
     runner_enter(runner, ENDING);
   else
-    set_deadline(runner, runner->phase == DRAINING ? drain_time_ns(runner) : end_time_ns(runner));
+    runner_set_deadline(runner, runner->phase == DRAINING ? drain_time_ns(runner) : end_time_ns(runner));
 }
 
 static int open_events(struct runner *runner) {
@@ -665,6 +682,13 @@ static int open_events(struct runner *runner) {
   return runner->events ? 0 : -1;
 }
 
+static void check_machine(struct runner *runner) {
+  const struct cluster_settings *cluster = &runner->plan->settings->cluster;
+  struct error error = {0};
+  if (cluster->provider != PROVIDER_SSH && !cluster->system->external && sockets_supported(&error) != 0)
+    runner_fail(runner, "%s", error.message);
+}
+
 /* A child that was killed could not end the processes that it had started. */
 static bool was_a_child_killed(const struct runner *runner) {
   for (size_t i = 0; i < runner->client_count; i++)
@@ -677,6 +701,7 @@ int runner_main(void *context) {
   struct runner runner = {.plan = context, .began_ns = time_monotonic_ns()};
   struct runner_outcome *outcome = runner.plan->outcome;
   signal(SIGPIPE, SIG_IGN);
+  time_watch_stalls();
   stops_release(); /* Undoes the stops_catch() of the parent process. */
   if (open_events(&runner) != 0)
     return EXIT_HARNESS;
@@ -686,7 +711,7 @@ int runner_main(void *context) {
     recovery_require_all(&runner.recovery);
   live_open(&runner.live, runner.plan->settings->json ? stderr : stdout);
   uv_loop_init(&runner.loop);
-  runner.listening = (struct listening){.loop = &runner.loop, .run = runner.plan->run};
+  runner.inspector = (struct inspector){&runner.loop, runner.plan->run, runner_take_survey, &runner};
   uv_timer_init(&runner.loop, &runner.tick);
   uv_timer_init(&runner.loop, &runner.deadline);
   uv_signal_init(&runner.loop, &runner.interrupt);
@@ -696,8 +721,9 @@ int runner_main(void *context) {
   uv_signal_start(&runner.interrupt, on_signal, SIGINT);
   uv_signal_start(&runner.terminate, on_signal, SIGTERM);
   uv_timer_start(&runner.tick, on_tick, TICK_MS, TICK_MS);
-  set_deadline(&runner, ready_timeout_ns(&runner));
+  runner_set_deadline(&runner, ready_timeout_ns(&runner));
   runner_start_nemesis(&runner);
+  check_machine(&runner);
   uv_run(&runner.loop, UV_RUN_DEFAULT);
   uv_loop_close(&runner.loop);
   live_close(&runner.live);
@@ -708,6 +734,7 @@ int runner_main(void *context) {
   json_decref(runner.addresses);
   json_decref(runner.probed);
   service_free(&runner.service);
+  inspector_free(&runner.inspector);
   if (was_a_child_killed(&runner))
     return SANDBOX_KILLED;
   return runner.failed ? EXIT_HARNESS : 0;

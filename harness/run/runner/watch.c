@@ -38,6 +38,8 @@ static void on_synced(uv_work_t *work, int status) {
 static void wake(struct watch *watch, const char *cause) {
   const int64_t before_ns = watch->woken_ns;
   watch->woken_ns = time_monotonic_ns();
+  if (watch->woken_ns - before_ns > TIME_STALL_NS)
+    watch->stalled_ns = watch->woken_ns;
   if (watch->woken_ns - before_ns > watch->pace_ns + watch->stall_ns)
     watch->stalled(watch->context, cause, before_ns, watch->woken_ns);
 }
@@ -65,12 +67,13 @@ void watch_start(struct watch *watch, uv_loop_t *loop, const char *directory, in
                  watch_stalled *stalled, void *context) {
   const uint64_t pace_ms = 1 + (uint64_t)((stall_ns < PACE_MAX_NS ? stall_ns : PACE_MAX_NS) / NS_PER_MS);
   *watch = (struct watch){.watching = true,
+                          .is_strict = directory != NULL,
                           .stall_ns = stall_ns,
                           .pace_ns = (int64_t)pace_ms * NS_PER_MS,
                           .woken_ns = time_monotonic_ns(),
                           .stalled = stalled,
                           .context = context};
-  watch->file = open_nameless(directory);
+  watch->file = directory ? open_nameless(directory) : -1;
   uv_timer_init(loop, &watch->timer);
   watch->timer.data = watch->sync.data = watch;
   uv_timer_start(&watch->timer, on_timer, pace_ms, pace_ms);
@@ -84,7 +87,7 @@ void watch_note_delay(struct watch *watch, const char *cause) {
 void watch_stop(struct watch *watch) {
   if (!watch->watching)
     return;
-  watch->watching = false;
+  watch->watching = watch->is_strict = false;
   uv_close((uv_handle_t *)&watch->timer, NULL);
   if (!watch->syncing)
     close_file(watch);

@@ -17,13 +17,15 @@ struct watch {
   uv_work_t sync;
   int file; /* an unlinked temporary file; negative if the disk is not watched */
   bool watching, syncing;
+  bool is_strict;     /* it was started with a directory */
+  int64_t stalled_ns; /* the end of the last stall that was longer than TIME_STALL_NS, or 0 */
   int64_t stall_ns, pace_ns, woken_ns, sync_began_ns, sync_ended_ns;
   watch_stalled *stalled;
   void *context;
 };
 
 /* Starts watching on `loop`. Calls `stalled` after each delay longer than `stall_ns`. The disk that holds
- * `directory` is watched too, unless no file can be created there. */
+ * `directory` is watched too, unless that is NULL or no file can be created there. */
 void watch_start(struct watch *watch, uv_loop_t *loop, const char *directory, int64_t stall_ns,
                  watch_stalled *stalled, void *context);
 

@@ -193,6 +193,8 @@ static void take_phase(struct timeline *timeline, const char *phase, int64_t tim
     timeline->load_ended_ns = time_ns;
   if (strcmp(phase, "final read") == 0)
     timeline->final_read.began_ns = time_ns;
+  if (strcmp(phase, "waiting for replicas to agree") == 0)
+    timeline->final_read.trial_ns = time_ns;
   const bool finishes = strcmp(phase, "clients finish") == 0;
   if (finishes)
     timeline->final_read.ended_ns = time_ns;

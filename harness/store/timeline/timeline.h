@@ -78,10 +78,16 @@ struct timeline_client {
 struct timeline_final_read {
   /* Start and end of the final read; `began_ns` is 0 if the run ended before it */
   int64_t began_ns, ended_ns;
-  int64_t clients; /* Number of client processes that completed the final read */
+  int64_t trial_ns; /* Start of the trial rounds before it; 0 if it had none */
+  int64_t clients;  /* Number of client processes that completed the final read */
   int64_t items, unread;
   char node[16], error[200]; /* The node and error of an item that could not be read */
 };
+
+/* Returns when the reads after the load began, or 0. */
+static inline int64_t final_read_first_ns(const struct timeline_final_read *read) {
+  return read->trial_ns ?: read->began_ns;
+}
 
 /* The results of the workload `data` (harness/master/data/client.c). */
 struct timeline_data {

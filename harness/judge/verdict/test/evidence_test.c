@@ -107,6 +107,18 @@ static int count_for_exit(struct timeline timeline, const char *reason, int at_m
   return count;
 }
 
+Test(crashes, a_long_stall_of_the_machine_explains_an_exit_but_no_panic) {
+  struct timeline_stall stall = {.from_ns = MS(5000), .to_ns = MS(25000), .of = "processors"};
+  const struct timeline timeline = {
+      .stalls = &stall, .stall_count = 1, .node_count = 3, .load_began_ns = MS(1000)};
+  cr_expect_eq(count_for_exit(timeline, "exit status 1", 25100, json_object()), 0);
+  cr_expect_eq(count_for_exit(timeline, "exit status 1", 4900, json_object()), 1);
+  cr_expect_eq(count_for_exit(timeline, "exit status 1", 31000, json_object()), 1);
+  cr_expect_eq(count_for_exit(timeline, "signal 11 (Segmentation fault)", 25100, json_object()), 1);
+  stall.from_ns = MS(24400);
+  cr_expect_eq(count_for_exit(timeline, "exit status 1", 25100, json_object()), 1);
+}
+
 Test(crashes, a_fault_explains_nothing_before_its_installation_began) {
   struct timeline_fault kill = *one_kill().faults;
   struct timeline timeline = one_kill();

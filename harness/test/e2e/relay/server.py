@@ -1,7 +1,7 @@
 """A store whose nodes forward every request to n1, which replicates each write to the other nodes.
 
 The node named in $FORGETS discards the replicated writes. With $STREAMS, n1 sends them over lasting connections without
-waiting, and the other nodes serve reads themselves and refuse writes.
+waiting, and the other nodes serve reads themselves and refuse writes. With $LAG, they apply each write that many seconds late.
 """
 
 import hashlib
@@ -40,7 +40,9 @@ def put(key: str, value: str) -> str:
 def answer(line: str) -> str:
     word, *rest = line.split()
     if word == "keep":
-        if os.environ["NAME"] != os.environ.get("FORGETS"):
+        if "LAG" in os.environ:
+            threading.Timer(float(os.environ["LAG"]), values.update, [{rest[0]: rest[1]}]).start()
+        elif os.environ["NAME"] != os.environ.get("FORGETS"):
             values[rest[0]] = rest[1]
         return "ok"
     if word == "sum":
