@@ -11,6 +11,13 @@
 
 #define BEAT_NS (100 * NS_PER_MS)
 
+/* ThreadSanitizer cannot check the child of a process with threads, and the nemesis forks each disk. */
+#ifdef __SANITIZE_THREAD__
+#define MAY_WATCH false
+#else
+#define MAY_WATCH true
+#endif
+
 static int64_t read_clock(clockid_t clock) {
   struct timespec now;
   clock_gettime(clock, &now);
@@ -53,7 +60,7 @@ int64_t time_running_ns(void) {
 }
 
 void time_watch_stalls(void) {
-  if (watched_process == getpid())
+  if (watched_process == getpid() || !MAY_WATCH)
     return;
   limit_ns = time_running_ns() + TIME_STALL_NS;
   sigset_t all, usual; /* Signals must still interrupt the calls of the other threads. */

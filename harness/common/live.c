@@ -1,9 +1,11 @@
 #include "harness/common/live.h"
 
+#include <limits.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "harness/common/document.h"
 #include "harness/common/terminal.h"
@@ -119,9 +121,32 @@ static bool is_stalled(FILE *out) {
   return output.fd >= 0 && poll(&output, 1, 0) == 0;
 }
 
+static void erase_line(struct live *live) {
+  if (live->shown)
+    fputs("\r\033[K", live->out);
+  live->shown = false;
+}
+
+/* A pipe that is ready takes PIPE_BUF bytes without blocking. */
+static void print_waiting(struct live *live) {
+  struct bytes *waiting = &live->waiting;
+  while (waiting->size > 0 && !is_stalled(live->out)) {
+    const size_t size = MIN(waiting->size, PIPE_BUF / 2);
+    erase_line(live);
+    fwrite(waiting->data, 1, size, live->out);
+    fflush(live->out);
+    waiting->size -= size;
+    memmove(waiting->data, waiting->data + size, waiting->size);
+  }
+  if (waiting->size == 0)
+    bytes_free(waiting);
+}
+
 void live_line(struct live *live, const char *line) {
+  print_waiting(live);
   const int64_t now_ns = time_monotonic_ns();
-  if ((!live->terminal && now_ns - live->printed_ns < QUIET_INTERVAL_NS) || is_stalled(live->out))
+  if ((!live->terminal && now_ns - live->printed_ns < QUIET_INTERVAL_NS) || live->waiting.size > 0 ||
+      is_stalled(live->out))
     return;
   live->printed_ns = now_ns;
   if (live->terminal)
@@ -140,18 +165,22 @@ void live_show(struct live *live, const struct live_status *facts) {
 }
 
 void live_print(struct live *live, const char *format, ...) {
-  live_close(live);
   va_list arguments;
   va_start(arguments, format);
-  vfprintf(live->out, format, arguments);
+  char *message;
+  const int size = vasprintf(&message, format, arguments);
   va_end(arguments);
-  fputc('\n', live->out);
-  fflush(live->out);
+  if (size < 0)
+    return;
+  bytes_append_format(&live->waiting, "%s\n", message);
+  free(message);
+  print_waiting(live);
 }
 
 void live_close(struct live *live) {
-  if (live->shown)
-    fputs("\r\033[K", live->out);
-  live->shown = false;
+  erase_line(live);
+  if (live->waiting.size > 0)
+    fwrite(live->waiting.data, 1, live->waiting.size, live->out);
+  bytes_free(&live->waiting);
   fflush(live->out);
 }

@@ -13,6 +13,7 @@ struct live {
   bool terminal;
   bool shown; /* a status line is on the screen */
   int64_t printed_ns;
+  struct bytes waiting; /* messages that the output has not taken yet */
 };
 
 struct live_status {
@@ -46,10 +47,12 @@ void live_show(struct live *live, const struct live_status *facts);
 /* Like live_show(), but shows arbitrary text. */
 void live_line(struct live *live, const char *line);
 
-/* Prints a message on its own line above the status line. */
+/* Prints a message on its own line above the status line. If that would block the caller's event loop, a
+ * later call prints it. */
 void live_print(struct live *live, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Erases the status line so that other output starts in the first column. */
+/* Prints the messages that wait, and erases the status line so that other output starts in the first column.
+ */
 void live_close(struct live *live);
 
 #endif

@@ -100,3 +100,22 @@ Test(live, colours_follow_the_terminal_and_the_environment) {
   fclose(file);
   close(master);
 }
+
+Test(live, a_message_waits_for_a_full_pipe_without_blocking) {
+  int ends[2];
+  char text[4096] = {0};
+  cr_assert_eq(pipe(ends), 0);
+  cr_assert_eq(fcntl(ends[1], F_SETPIPE_SZ, sizeof text), sizeof text);
+  cr_assert_eq(write(ends[1], text, sizeof text), sizeof text);
+  struct live live;
+  live_open(&live, fdopen(ends[1], "w"));
+  live_print(&live, "first");
+  live_print(&live, "second");
+  cr_assert_eq(read(ends[0], text, sizeof text), sizeof text);
+  live_print(&live, "third");
+  cr_assert_gt(read(ends[0], text, sizeof text - 1), 0);
+  cr_expect_str_eq(text, "first\nsecond\nthird\n");
+  live_close(&live);
+  fclose(live.out);
+  close(ends[0]);
+}

@@ -102,6 +102,8 @@ struct runner {
   json_t *addresses;
 };
 
+/* Creates events.jsonl and the file of the progress (events.c). Returns 0, or -1 with the outcome set. */
+int runner_open_events(struct runner *runner);
 /* Appends the event to events.jsonl, adding "time_ns" if it is missing. Takes ownership of `event`. */
 void runner_note(struct runner *runner, json_t *event);
 void runner_note_stall(void *context, const char *of, int64_t from_ns, int64_t to_ns);

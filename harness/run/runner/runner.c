@@ -1,10 +1,8 @@
 #include "harness/run/runner/runner.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -41,6 +39,7 @@
  */
 #define STACKS_TIMEOUT_NS (1500 * NS_PER_MS)
 #define TICK_MS 250
+
 static const char *const phase_names[] = {"starting",
                                           "running",
                                           "healing",
@@ -54,44 +53,6 @@ static const char *const phase_names[] = {"starting",
                                           "clients finish",
                                           "comparing replicas",
                                           "stopping the nodes"};
-
-/* -- Recording events ------------------------------------------------------------------------------------ */
-
-void runner_note(struct runner *runner, json_t *event) {
-  if (!json_object_get(event, "time_ns"))
-    document_set(event, "time_ns", time_monotonic_ns());
-  char *text = json_dumps(event, JSON_COMPACT | JSON_PRESERVE_ORDER);
-  json_decref(event);
-  const bool written = !text || (fprintf(runner->events, "%s\n", text) >= 0 && fflush(runner->events) == 0);
-  free(text);
-  if (!written && !runner->failed)
-    runner_fail(runner, "cannot write %s/events.jsonl: %s; free some space on that disk", runner->plan->run,
-                strerror(errno));
-}
-
-void runner_fail(struct runner *runner, const char *format, ...) {
-  if (runner->failed)
-    return;
-  runner->failed = true;
-  struct runner_outcome *outcome = runner->plan->outcome;
-  va_list arguments;
-  va_start(arguments, format);
-  vsnprintf(outcome->message, sizeof outcome->message, format, arguments);
-  va_end(arguments);
-  outcome->ending = RUNNER_FAILED;
-  runner_note(runner, json_pack("{s:s, s:s}", "event", "failed", "message", outcome->message));
-  live_print(&runner->live, "the test failed: stopping it and keeping what was recorded");
-  /* If the clients are already draining, let them finish: their records are still useful. */
-  if (runner->phase < DRAINING)
-    runner_enter(runner, DRAINING);
-  else if (runner->phase == COMPARING)
-    runner_enter(runner, ENDING);
-}
-
-void runner_note_stall(void *context, const char *of, int64_t from_ns, int64_t to_ns) {
-  runner_note(context, json_pack("{s:s, s:s, s:I, s:I}", "event", "stall", "of", of, "began_ns",
-                                 (json_int_t)from_ns, "time_ns", (json_int_t)to_ns));
-}
 
 /* ---- Phases ---- */
 
@@ -667,21 +628,6 @@ static void on_signal(uv_signal_t *handle, int number) {
     runner_set_deadline(runner, runner->phase == DRAINING ? drain_time_ns(runner) : end_time_ns(runner));
 }
 
-static int open_events(struct runner *runner) {
-  char *path = path_join(runner->plan->run, "events.jsonl");
-  runner->events = fopen(path, "we");
-  if (!runner->events) {
-    struct runner_outcome *outcome = runner->plan->outcome;
-    outcome->ending = RUNNER_FAILED;
-    snprintf(outcome->message, sizeof outcome->message, "cannot create %s: %s", path, strerror(errno));
-  }
-  free(path);
-  path = path_join(runner->plan->run, LIVE_RECORD_FILE);
-  runner->progress = runner->events ? fopen(path, "we") : NULL;
-  free(path);
-  return runner->events ? 0 : -1;
-}
-
 static void check_machine(struct runner *runner) {
   const struct cluster_settings *cluster = &runner->plan->settings->cluster;
   struct error error = {0};
@@ -703,7 +649,7 @@ int runner_main(void *context) {
   signal(SIGPIPE, SIG_IGN);
   time_watch_stalls();
   stops_release(); /* Undoes the stops_catch() of the parent process. */
-  if (open_events(&runner) != 0)
+  if (runner_open_events(&runner) != 0)
     return EXIT_HARNESS;
   recovery_init(&runner.recovery, runner.plan->settings->cluster.system->time_scale);
   runner.service = (struct service){runner.recovery.time_scale, runner.plan->settings->live_within_ns};
