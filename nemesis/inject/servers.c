@@ -9,6 +9,7 @@
 #include "base/process/status.h"
 #include "nemesis/clock/page.h"
 #include "nemesis/clock/program.h"
+#include "nemesis/clock/tracing.h"
 #include "nemesis/cluster/port.h"
 #include "nemesis/provider/local.h"
 #include "nemesis/provider/local_disks.h"
@@ -257,6 +258,8 @@ static void measure_server(struct server *server, const struct cluster_node *nod
   if (touches & TOUCHES_CLOCKS) {
     count(present, "clocks_read", has_read_clock(server, node));
     count(present, "clocks_bypassed", bypasses_clock(server, node));
+    if (clock_tracer_refusal(local_clock_page(node->cluster, node->index)))
+      count(present, "clocks_refused", true);
   }
   if (present->plan.fault->kind == FAULT_WIPE) {
     count(present, "disks_wiped", server->had_data);

@@ -96,6 +96,8 @@ static const struct {
      "the old build exited or did not listen in time; see the node's log, or use a longer --fault-duration"},
     {"old_build_served", SOME,
      "the old build served no request; see the node's log, or use a longer --fault-duration"},
+    {"clocks_refused", NONE,
+     "the node began to wait in a way that the clock tracer cannot convert, such as a timeout of io_uring"},
     {"clocks_read", SOME,
      "the server did not read the wrong clock; if it reads the time, add 'clock tracer' to the description"},
     {"clocks_bypassed", NONE,

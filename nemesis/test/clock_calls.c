@@ -3,6 +3,7 @@
  *   ready         1
  *   listen        the port on which it now listens
  *   transfers     how many blocking transfers, of every kind, were short or had wrong data
+ *   timeouts      how many calls on sockets with a timeout, or on a reset one, had another result than usual
  *   block WAY     1; it then blocks, and prints the call's result or its negated errno
  *   uring USE     1 if io_uring is available. USE is idle, plain, request (a timeout) or wait (with a
  * timeout) */
@@ -136,6 +137,31 @@ static int count_failed_transfers(void) {
   return failures;
 }
 
+/* ---- Timeouts and errors ---- */
+
+static int count_wrong_endings(void) {
+  const struct timeval timeout = {.tv_usec = 50000};
+  int ends[2], failures = 0;
+  connect_by_tcp(ends);
+  setsockopt(ends[1], SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  failures += recv(ends[1], buffer, 8, 0) != -1 || errno != EAGAIN;
+  /* The peer reads nothing, and then resets the connection. A SIGPIPE would end this program. */
+  const pid_t peer = fork();
+  close(ends[peer == 0]);
+  if (peer == 0) {
+    usleep(200000);
+    _exit(0);
+  }
+  while (write(ends[1], pattern, SIZE) > 0)
+    continue;
+  failures += errno != ECONNRESET;
+  close(ends[1]);
+  waitpid(peer, nullptr, 0);
+  sigset_t blocked;
+  sigprocmask(SIG_BLOCK, nullptr, &blocked);
+  return failures + sigismember(&blocked, SIGWINCH);
+}
+
 /* ---- Blocking ---- */
 
 static long block(const char *way) {
@@ -200,6 +226,8 @@ int main(void) {
       printf("%d\n", ntohs(address.sin_port));
     else if (strcmp(line, "transfers\n") == 0)
       printf("%d\n", count_failed_transfers());
+    else if (strcmp(line, "timeouts\n") == 0)
+      printf("%d\n", count_wrong_endings());
     else if (sscanf(line, "block %31s", word) == 1)
       printf("%ld\n", block(word));
     else if (sscanf(line, "uring %31s", word) == 1)

@@ -402,6 +402,15 @@ Test(clock, ignored_signals_and_drifts_cut_no_transfer_short) {
   watch_free(&watch);
 }
 
+Test(clock, ignored_signals_lose_no_timeout_and_no_error_of_a_socket) {
+  struct clock_watch watch = calls_new(NULL);
+  send_command(&watch, "timeouts");
+  while (!has_answered(&watch, 1))
+    kill(watch.pid, SIGWINCH);
+  cr_expect_eq(number(&watch), 0);
+  watch_free(&watch);
+}
+
 static void await_state(pid_t pid, const char *states) {
   char path[32], state = '?';
   snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
@@ -446,6 +455,18 @@ Test(clock, a_pause_or_a_handler_interrupts_a_call) {
     }
   }
   watch_free(&watch);
+}
+
+Test(clock, a_fatal_signal_ends_a_call_that_the_tracer_continues) {
+  struct clock_watch watch = calls_new(NULL);
+  block(&watch, "block half");
+  kill(watch.pid, SIGWINCH);
+  cr_assert_not(has_answered(&watch, 20));
+  kill(watch.pid, SIGTERM);
+  cr_expect_eq(watch_stop(&watch), 128 + SIGTERM);
+  clock_tracer_stop(&watch.tracer);
+  clock_page_close(watch.page);
+  scratch_remove(watch.directory);
 }
 
 #if TRACED

@@ -6,33 +6,42 @@
 
 #include "nemesis/clock/tracer/tracer.h"
 
-static bool has_handler(const struct thread *thread, int signal) {
+/* Returns true if the signal would wake an untraced thread too: it is caught, or stops or ends the process.
+ */
+static bool ends_calls(const struct thread *thread, int signal) {
   char line[128];
   snprintf(line, sizeof line, "/proc/%d/status", (int)thread->tid);
   FILE *status = signal != 0 ? fopen(line, "re") : nullptr;
   if (!status)
     return false;
-  unsigned long long caught = 0;
-  while (fgets(line, sizeof line, status) && sscanf(line, "SigCgt: %llx", &caught) != 1)
-    continue;
+  unsigned long long ignored = 0, caught = 0;
+  while (fgets(line, sizeof line, status)) {
+    sscanf(line, "SigIgn: %llx", &ignored);
+    sscanf(line, "SigCgt: %llx", &caught);
+  }
   fclose(status);
-  return caught >> (signal - 1) & 1;
+  const unsigned long long bit = 1ULL << (signal - 1);
+  const bool is_harmless = signal == SIGCHLD || signal == SIGCONT || signal == SIGURG || signal == SIGWINCH;
+  return (caught & bit) || !((ignored & bit) || is_harmless);
 }
 
 void interruptions_hide(struct thread *thread, struct call *call, int signal) {
   if (thread->transfer.is_active) {
-    if (has_handler(thread, signal))
+    if (ends_calls(thread, signal))
       transfers_end(thread);
   } else if (waits_is_last(thread, call)) {
     if (thread->wait.due_ns != 0)
       waits_end(thread, call);
-  } else if (call->number >= 0 && call->number != SYS_close && call->result == -EINTR) {
+  } else if (transfers_is_short(thread, call)) {
+    if (!ends_calls(thread, signal))
+      transfers_begin(thread, call);
+  } else if (timed_call_find(call->number) && call->result == -EINTR) { /* It has no timeout this time. */
     thread->hidden_eintr = call->number;
     call->result = -ERESTARTNOHAND; /* The kernel turns it back if a handler runs. */
     call_set(thread, call);
-  } else if (transfers_is_short(thread, call) && !has_handler(thread, signal)) {
-    transfers_begin(thread, call);
   }
+  if (thread->transfer.is_active && signal != 0)
+    transfers_mute(thread, signal);
 }
 
 void interruptions_show_pause(struct thread *thread, struct call *call) {

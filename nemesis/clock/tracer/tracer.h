@@ -55,10 +55,12 @@ struct thread {
     double rate;    /* The clock's rate that `due_ns` assumes */
   } wait;
   long hidden_eintr; /* The number of the last call whose EINTR the tracer has turned into a restart */
-  /* A transfer that the tracer has cut short, and continues. `call` has the count so far as its result. */
+  /* A call that the tracer has cut short, and continues. `call` has the count so far, or -EINTR. */
   struct {
     bool is_active;
     struct call call;
+    bool is_muted;
+    uint64_t own_mask; /* The signals that the program has blocked, if `is_muted` */
   } transfer;
   struct skew_timer timer; /* What the current call sets */
 };
@@ -116,10 +118,12 @@ void interruptions_show_pause(struct thread *thread, struct call *call);
 
 /* ---- transfers.c ---- */
 
-/* Returns true if the call has ended with a part of the bytes for which it waits. */
+/* Returns true if the call has ended with a part of the bytes for which it waits, or with none and EINTR. */
 bool transfers_is_short(const struct thread *thread, const struct call *call);
 /* Makes the thread transfer the rest of such a call. */
 void transfers_begin(struct thread *thread, const struct call *call);
+/* Keeps an ignored signal from interrupting that rest again, which would restart a socket's timeout. */
+void transfers_mute(struct thread *thread, int signal);
 /* Handles the end of a call that transfers a part of that rest. */
 void transfers_continue(struct thread *thread, const struct call *call);
 /* Lets the program's call return the count so far. */
