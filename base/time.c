@@ -43,11 +43,21 @@ int64_t time_processor_ns(void) {
 static _Atomic int64_t stalled_ns, limit_ns = INT64_MAX;
 static _Atomic pid_t watched_process;
 
-int64_t time_running_ns(void) {
+static int64_t running_at(int64_t *now_ns) {
   const int64_t at_most_ns = limit_ns;
   const int64_t lost_ns = stalled_ns;
-  const int64_t running_ns = time_monotonic_ns() - lost_ns;
-  return running_ns > at_most_ns && watched_process == getpid() ? at_most_ns : running_ns;
+  *now_ns = time_monotonic_ns();
+  return *now_ns - lost_ns > at_most_ns && watched_process == getpid() ? at_most_ns : *now_ns - lost_ns;
+}
+
+int64_t time_running_ns(void) {
+  return running_at(&(int64_t){0});
+}
+
+int64_t time_stalled_ns(void) {
+  int64_t now_ns;
+  const int64_t running_ns = running_at(&now_ns);
+  return now_ns - running_ns;
 }
 
 [[noreturn]] static void *beat(void *) {

@@ -16,6 +16,8 @@ int64_t time_monotonic_ns(void);
  * time in which the process could not run, as in a suspended job. The clock counts at most TIME_STALL_NS of
  * each. Its values mean nothing to another process, and must not be recorded. */
 int64_t time_running_ns(void);
+/* Returns the time that this clock has left out so far. */
+int64_t time_stalled_ns(void);
 #define TIME_STALL_NS (500 * NS_PER_MS)
 
 /* Starts a thread that notices stalls, unless this process has one. A child does not inherit it. A process

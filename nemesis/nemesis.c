@@ -321,7 +321,16 @@ static void act(struct nemesis *nemesis, size_t which) {
 
 static void on_timer(uv_timer_t *timer);
 
+/* Returns for how long the machine has stalled since the last call. */
+static int64_t take_stall_ns(struct nemesis *nemesis) {
+  const int64_t before_ns = nemesis->stalled_ns;
+  nemesis->stalled_ns = time_stalled_ns();
+  return nemesis->stalled_ns - before_ns;
+}
+
 void nemesis_wait_for_turn(struct nemesis *nemesis) {
+  if (!uv_is_active((uv_handle_t *)&nemesis->timer)) /* Nothing was planned during an earlier stall. */
+    take_stall_ns(nemesis);
   int64_t poll_ns = nemesis->upgrade.due_ns;
   if (nemesis_read_logs(nemesis))
     poll_ns = time_monotonic_ns() + LOG_POLL_NS;
@@ -365,6 +374,8 @@ static void on_timer(uv_timer_t *timer) {
   const int64_t now_ns = time_monotonic_ns();
   size_t which = 0;
   struct error error = {0};
+  schedule_postpone(&nemesis->schedule, take_stall_ns(nemesis));
+  schedule_plan_paces(&nemesis->schedule, now_ns);
   switch (schedule_turn(&nemesis->schedule, now_ns, &which)) {
   case TURN_NONE:
     upgrade_turn(nemesis);

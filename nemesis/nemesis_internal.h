@@ -19,6 +19,7 @@ struct nemesis {
   char overtime_reason[160]; /* The last one that was reported */
   bool has_counted_traffic;  /* Before the first fault */
   uv_timer_t timer;
+  int64_t stalled_ns; /* The stalls of the machine that the schedule knows */
   int primary, old_primary;
   uint64_t primary_term;
   bool has_shards;

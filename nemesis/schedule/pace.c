@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 struct pace {
   char faults[200];
@@ -51,12 +52,9 @@ int fault_pace_check(const char *text, struct error *error) {
   return parse(text, &pace, error);
 }
 
-void paces_plan_next(struct paces *paces, size_t number, struct script *script) {
-  assert(number >= 1 && number <= paces->count);
-  struct pace *pace = &paces->all[number - 1];
+static void plan_next(const struct paces *paces, struct pace *pace, struct script *script) {
   struct random *random = &pace->random;
-  if (pace->selected_count == 0)
-    return;
+  assert(pace->selected_count > 0);
   pace->at_ns += planner_around(random, pace->every_ns);
   const struct fault *fault = pace->selected[random_below(random, pace->selected_count)];
   int64_t for_ns = planner_around(random, paces->duration_ns > 0 ? paces->duration_ns : DURATION_DEFAULT_NS);
@@ -67,7 +65,7 @@ void paces_plan_next(struct paces *paces, size_t number, struct script *script) 
                                 .for_ns = for_ns,
                                 .primary = -1,
                                 .draw = random_next(random),
-                                .pace = number};
+                                .is_paced = true};
   catalogue_pick_role(pace->faults, fault, &paces->facts, entry.draw, entry.role);
   script_add(script, &entry, 0);
 }
@@ -101,9 +99,22 @@ struct paces paces_begin(const char *const *texts, uint64_t seed, int64_t durati
     catalogue_select(pace->faults, pace->selected, &pace->selected_count, NULL);
     remove_paced_faults(pace, faults, count);
     catalogue_drop_unsuited(pace->faults, facts, pace->selected, &pace->selected_count);
-    paces_plan_next(&paces, i + 1, script);
+    if (pace->selected_count > 0)
+      plan_next(&paces, pace, script);
   }
   return paces;
+}
+
+void paces_continue(struct paces *paces, struct script *script, int64_t now_ns) {
+  const int64_t elapsed_ns = now_ns - script->began_ns;
+  for (size_t i = 0; i < paces->count; i++) {
+    struct pace *pace = &paces->all[i];
+    while (pace->selected_count > 0 && pace->at_ns <= elapsed_ns) {
+      /* A pace that has fallen behind does not catch up, because its faults would then overlap. */
+      pace->at_ns = MAX(pace->at_ns, elapsed_ns - pace->every_ns / 2);
+      plan_next(paces, pace, script);
+    }
+  }
 }
 
 void paces_free(struct paces *paces) {

@@ -127,8 +127,8 @@ struct paces {
 struct paces paces_begin(const char *const *texts, uint64_t seed, int64_t duration_ns,
                          const struct facts *facts, const struct fault **faults, size_t *count,
                          struct script *script);
-/* Adds the next entry of a pace, counted from 1. This may move the script's entries. */
-void paces_plan_next(struct paces *paces, size_t number, struct script *script);
+/* Adds the next entry of each pace whose last one is due. */
+void paces_continue(struct paces *paces, struct script *script, int64_t now_ns);
 void paces_free(struct paces *paces);
 
 /* Returns a uniform value in [mean / 2, 3/2 mean]. The bounded range also bounds the number of faults in a

@@ -198,6 +198,33 @@ void schedule_note_write(struct schedule *schedule, size_t node, int64_t invoked
   }
 }
 
+static void postpone(int64_t *time_ns, int64_t by_ns) {
+  if (*time_ns != NEVER && *time_ns != 0)
+    *time_ns += by_ns;
+}
+
+void schedule_postpone(struct schedule *schedule, int64_t by_ns) {
+  if (by_ns == 0)
+    return;
+  struct script *script = &schedule->script;
+  postpone(&script->began_ns, by_ns);
+  postpone(&schedule->next_ns, by_ns);
+  for (size_t i = 0; i < script->count; i++) {
+    postpone(&script->entries[i].due_ns, by_ns);
+    postpone(&script->entries[i].give_up_ns, by_ns);
+  }
+  for (size_t i = 0; i < schedule->present_count; i++) {
+    postpone(&schedule->present[i].heal_ns, by_ns);
+    postpone(&schedule->present[i].act_ns, by_ns);
+    postpone(&schedule->present[i].give_up_ns, by_ns);
+  }
+}
+
+void schedule_plan_paces(struct schedule *schedule, int64_t now_ns) {
+  if (!schedule->is_closed && schedule->script.begun)
+    paces_continue(&schedule->paces, &schedule->script, now_ns);
+}
+
 enum schedule_turn schedule_turn(const struct schedule *schedule, int64_t now_ns, size_t *which) {
   for (size_t i = 0; i < schedule->present_count; i++)
     if (schedule->present[i].heal_ns <= now_ns) {
@@ -227,15 +254,12 @@ const struct nemesis_plan *schedule_plan(struct schedule *schedule, size_t which
     return &schedule->next;
   }
   struct planned_fault *entry = pending_entry(schedule, which);
-  const bool is_new = entry->number == 0;
-  if (is_new)
+  if (entry->number == 0)
     entry->number = ++schedule->numbered;
   schedule->scripted_plan = (struct nemesis_plan){.number = entry->number,
                                                   .fault = entry->fault,
                                                   .took_ns = entry->took_ns,
                                                   .duration_ns = entry->for_ns};
-  if (is_new && entry->pace != 0)
-    paces_plan_next(&schedule->paces, entry->pace, &schedule->script);
   return &schedule->scripted_plan;
 }
 

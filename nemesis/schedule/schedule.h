@@ -102,6 +102,12 @@ bool schedule_is_admin(const struct schedule *schedule, const struct fault *faul
 
 enum schedule_turn { TURN_NONE, TURN_INSTALL, TURN_ACT, TURN_HEAL };
 
+/* Moves all that is planned. After a stall of the machine, the missed faults would otherwise come at once. */
+void schedule_postpone(struct schedule *schedule, int64_t by_ns);
+
+/* Plans the next fault of each pace whose last one is due. Call this before schedule_turn(). */
+void schedule_plan_paces(struct schedule *schedule, int64_t now_ns);
+
 /* Postpones the next random fault until at least `until_ns`. */
 void schedule_delay(struct schedule *schedule, int64_t until_ns);
 

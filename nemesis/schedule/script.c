@@ -107,8 +107,8 @@ static void arm_in_turn(struct script *script, size_t which, int64_t now_ns) {
 }
 
 static size_t find_place(struct script *script, const struct planned_fault *entry) {
-  for (size_t i = 0; entry->pace != 0 && i < script->count; i++)
-    if (script->entries[i].pace != 0 && script->entries[i].done)
+  for (size_t i = 0; entry->is_paced && i < script->count; i++)
+    if (script->entries[i].is_paced && script->entries[i].done)
       return i;
   ARRAY_MAKE_ROOM(script->entries, script->count, script->capacity);
   return script->count++;

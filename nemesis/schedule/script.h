@@ -146,7 +146,7 @@ struct planned_fault {
   int64_t give_up_ns; /* Deadline for retries; 0 if no attempt has failed. */
   uint64_t number;    /* Sequence number of the resulting fault; 0 until it has one. */
   bool done;          /* The entry has been installed or skipped. */
-  size_t pace;        /* The pace that planned it, counted from 1; otherwise 0 */
+  bool is_paced;      /* The entry comes from a pace. */
 };
 
 /* Returns true if `entry` must wait for `before`, the preceding entry. Step-triggered entries with the same

@@ -16,13 +16,14 @@ struct convergence {
   size_t item_count;
   struct hash_table seen; /* Each state of each item at each node */
   size_t seen_before;     /* Their number before this round */
-  int64_t quiet_ns, until_ns, changed_ns;
+  int64_t period_ns, until_ns, quiet_until_ns;
 };
 
-struct convergence *convergence_new(size_t item_count, int64_t quiet_ns, int64_t until_ns) {
+struct convergence *convergence_new(size_t item_count, int64_t period_ns, int64_t now_ns) {
   struct convergence *convergence = xmalloc(sizeof *convergence);
-  *convergence = (struct convergence){xcalloc(item_count + 1, sizeof *convergence->items), item_count,
-                                      .quiet_ns = quiet_ns, .until_ns = until_ns};
+  *convergence =
+      (struct convergence){xcalloc(item_count + 1, sizeof *convergence->items), item_count,
+                           .period_ns = period_ns, .until_ns = now_ns + PROGRESS_PERIODS * period_ns};
   return convergence;
 }
 
@@ -69,9 +70,10 @@ bool convergence_end_round(struct convergence *convergence, int64_t now_ns) {
     differs |= item->differs;
     *item = (struct item){.is_settled = !item->differs};
   }
+  /* A replica that has moved is alive, but may stand still for as long as its primary once did. */
+  const bool is_first = convergence->seen_before == 0;
   if (convergence->seen.count > convergence->seen_before)
-    convergence->changed_ns = now_ns;
+    convergence->quiet_until_ns = now_ns + convergence->period_ns / (is_first ? QUIET_DIVISOR : 1);
   convergence->seen_before = convergence->seen.count;
-  return differs && now_ns - convergence->changed_ns < convergence->quiet_ns &&
-         now_ns < convergence->until_ns;
+  return differs && now_ns < convergence->quiet_until_ns && now_ns < convergence->until_ns;
 }

@@ -9,8 +9,9 @@
 
 struct convergence;
 
-/* The wait ends after `quiet_ns` without a new state, or at `until_ns`. */
-struct convergence *convergence_new(size_t item_count, int64_t quiet_ns, int64_t until_ns);
+/* The wait ends after `period_ns` without a new state, sooner if none has come at all, and after
+ * PROGRESS_PERIODS in any case. */
+struct convergence *convergence_new(size_t item_count, int64_t period_ns, int64_t now_ns);
 void convergence_free(struct convergence *convergence);
 
 /* Returns true if this round must read the item. */

@@ -438,10 +438,8 @@ void final_read_begin(struct client_process *process) {
     hold(read);
     return;
   }
-  const int64_t period_ns = process->options->live_within_ns;
   if (process->must_compare)
-    read->trial = convergence_new(read->item_count, period_ns / QUIET_DIVISOR,
-                                  time_running_ns() + PROGRESS_PERIODS * period_ns);
+    read->trial = convergence_new(read->item_count, process->options->live_within_ns, time_running_ns());
   uv_timer_start(&process->round_timer, begin_round, 0, 0);
 }
 

@@ -3,12 +3,11 @@
 
 #include "workloads/final/convergence.h"
 
-#define QUIET 10
-#define LIMIT 180
+#define PERIOD 30
 
 /* Returns the round that ends the wait. One replica has the final state, and `state_at` gives the other's. */
 static int last_round(uint64_t (*state_at)(int round)) {
-  struct convergence *convergence = convergence_new(2, QUIET, LIMIT);
+  struct convergence *convergence = convergence_new(2, PERIOD, 0);
   int round = 0;
   do {
     round++;
@@ -24,6 +23,10 @@ static int last_round(uint64_t (*state_at)(int round)) {
 
 static uint64_t equal(int) {
   return 40;
+}
+
+static uint64_t dead(int) {
+  return 0;
 }
 
 static uint64_t catching_up(int round) {
@@ -44,10 +47,11 @@ static uint64_t endless(int round) {
 
 Test(convergence, the_wait_lasts_while_a_replica_returns_new_states) {
   cr_expect_eq(last_round(equal), 1);
+  cr_expect_eq(last_round(dead), 1 + PERIOD / 3);
   cr_expect_eq(last_round(catching_up), 40);
-  cr_expect_eq(last_round(stopping), 5 + QUIET);
-  cr_expect_eq(last_round(alternating), 2 + QUIET);
-  cr_expect_eq(last_round(endless), LIMIT);
+  cr_expect_eq(last_round(stopping), 5 + PERIOD);
+  cr_expect_eq(last_round(alternating), 2 + PERIOD);
+  cr_expect_eq(last_round(endless), 6 * PERIOD);
 }
 
 static uint64_t state_of(const char *value) {

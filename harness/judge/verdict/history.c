@@ -96,12 +96,15 @@ bool judge_history(const struct run_evidence *evidence, struct judgement *judgem
 
 bool judge_settling(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct consistency level = evidence->settings->consistency;
+  const struct timeline *timeline = evidence->timeline;
+  char waited[COUNT_TEXT_SIZE];
   struct entry *entry = judgement_find(judgement, CHECK_FINAL_READ, IS_VIOLATED);
   if (entry && consistency_allows_stale_reads(level))
     entry_say(
         entry,
-        "For the level %s, it began at least %s after the load; raise --settle if reads may lag longer.",
-        consistency_name(level).text, consistency_bound(settings_settle_ns(evidence->settings)).text);
+        "For the level %s, the final read began %s after the load; raise --settle if reads may lag longer.",
+        consistency_name(level).text,
+        duration_text(timeline->final_read.began_ns - timeline->drained_ns, waited));
   return false;
 }
 

@@ -7,6 +7,8 @@
 #include "harness/common/document.h"
 #include "harness/run/runner/internal.h"
 
+#define STALL_SHOWN_NS (5 * NS_PER_S)
+
 int runner_open_events(struct runner *runner) {
   char *path = path_join(runner->plan->run, "events.jsonl");
   runner->events = fopen(path, "we");
@@ -54,6 +56,11 @@ void runner_fail(struct runner *runner, const char *format, ...) {
 }
 
 void runner_note_stall(void *context, const char *of, int64_t from_ns, int64_t to_ns) {
-  runner_note(context, json_pack("{s:s, s:s, s:I, s:I}", "event", "stall", "of", of, "began_ns",
-                                 (json_int_t)from_ns, "time_ns", (json_int_t)to_ns));
+  struct runner *runner = context;
+  char length[COUNT_TEXT_SIZE];
+  if (strcmp(of, "processors") == 0 && to_ns - from_ns >= STALL_SHOWN_NS)
+    live_print(&runner->live, "this machine stood still for %s, which counts towards no deadline",
+               duration_text(to_ns - from_ns, length));
+  runner_note(runner, json_pack("{s:s, s:s, s:I, s:I}", "event", "stall", "of", of, "began_ns",
+                                (json_int_t)from_ns, "time_ns", (json_int_t)to_ns));
 }

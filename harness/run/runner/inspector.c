@@ -82,6 +82,8 @@ static void find_sockets(struct inspector *inspector, DIR *processes, struct net
       continue;
     networks[node].inodes[networks[node].count++] = network;
     add_sockets(inspector, &inspector->nodes[node], pid);
+    if (inspector->topics & SURVEY_WORK)
+      work_add_network(&inspector->nodes[node].found.work, pid);
   }
 }
 

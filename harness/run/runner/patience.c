@@ -30,27 +30,39 @@ static bool passes(int64_t *mark, int64_t value, int64_t step) {
   return true;
 }
 
+/* Returns true if the node has read much that did not come from its network, such as the clients' requests.
+ */
+static bool loads(struct patience_node *node, const struct work *work) {
+  const int64_t read_bytes = MAX(work->read_bytes - node->most_read_bytes, 0),
+                received_bytes = work->received_bytes - node->received_bytes;
+  node->most_read_bytes += read_bytes;
+  node->received_bytes = work->received_bytes;
+  node->loaded_bytes += MAX(read_bytes - received_bytes, 0);
+  if (node->loaded_bytes < BULK_BYTES)
+    return false;
+  node->loaded_bytes = 0;
+  return true;
+}
+
 void patience_note(struct patience *patience, const struct patience_look *look, int64_t now_ns) {
   assert(look->node < CLUSTER_NODES_MAX && patience->period_ns > 0);
   struct patience_node *node = &patience->nodes[look->node];
   const struct work *work = &look->work;
   if (!node->is_known)
-    *node = (struct patience_node){true, *work, work->file_bytes};
-  const bool stores_much = passes(&node->marks.file_bytes, work->file_bytes, BULK_BYTES),
-             stores = passes(&node->most_file_bytes, work->file_bytes, 1),
-             moves = passes(&node->marks.moved_bytes, work->moved_bytes, BULK_BYTES),
-             grows = passes(&node->marks.memory_bytes, work->memory_bytes, BULK_BYTES),
-             logs = passes(&node->marks.log_lines, work->log_lines, 1);
-  /* Once its port is open, the clients' requests alone make a node read, allocate and log. */
-  const bool is_loading = look->is_starting && look->is_closed;
-  if (is_loading && (moves || grows))
+    *node = (struct patience_node){true, *work, work->file_bytes, work->read_bytes, work->received_bytes};
+  if (passes(&node->marks.file_bytes, work->file_bytes, BULK_BYTES))
+    credit(patience, look->node, "is still storing data", PROGRESS_PERIODS, now_ns);
+  if (passes(&node->most_file_bytes, work->file_bytes, 1))
+    credit(patience, look->node, "still writes to its files", ACTIVE_PERIODS, now_ns);
+  if (!look->is_starting)
+    return;
+  /* Once its port is open, the clients' requests alone make a node allocate. */
+  const bool grows = passes(&node->marks.memory_bytes, work->memory_bytes, BULK_BYTES) && look->is_closed;
+  if (loads(node, work) || grows)
     credit(patience, look->node, "is still loading data", PROGRESS_PERIODS, now_ns);
-  if (stores)
-    credit(patience, look->node, "is still storing data", stores_much ? PROGRESS_PERIODS : ACTIVE_PERIODS,
-           now_ns);
-  if (look->is_starting && logs)
-    credit(patience, look->node, "is still starting, and logs new lines",
-           is_loading ? PROGRESS_PERIODS : ACTIVE_PERIODS, now_ns);
-  if (look->is_starting)
-    credit(patience, look->node, "is still starting", SILENT_PERIODS, now_ns);
+  if (passes(&node->marks.log_steps, work->log_steps, 1))
+    credit(patience, look->node, "is still starting, and logs its progress", PROGRESS_PERIODS, now_ns);
+  if (passes(&node->marks.log_lines, work->log_lines, 1))
+    credit(patience, look->node, "is still starting", ACTIVE_PERIODS, now_ns);
+  credit(patience, look->node, "is still starting", SILENT_PERIODS, now_ns);
 }

@@ -21,6 +21,8 @@ struct patience {
     bool is_known;
     struct work marks;       /* What counted as progress last */
     int64_t most_file_bytes; /* Ever seen */
+    int64_t most_read_bytes, received_bytes;
+    int64_t loaded_bytes; /* What it has read beyond its traffic, since that last counted */
   } nodes[CLUSTER_NODES_MAX];
   int64_t until_ns; /* The deadline that the signs justify; 0 if there were none */
   size_t node;      /* The node that justifies it */

@@ -51,7 +51,9 @@ void runner_watch_recovery(struct runner *runner) {
     return;
   runner->look_due_ns = now_ns + LOOK_INTERVAL_NS;
   inspector_request(&runner->inspector, SURVEY_WORK);
-  if (now_ns < patience->began_ns + patience->period_ns || now_ns >= patience->until_ns)
+  /* Nodes and their signs take turns, so the first reason stays. */
+  if (now_ns < patience->began_ns + patience->period_ns || now_ns >= patience->until_ns ||
+      runner->overtime.reason[0] != '\0')
     return;
   char reason[sizeof runner->overtime.reason];
   snprintf(reason, sizeof reason, "%s %s", runner->inspector.nodes[patience->node].name, patience->sign);

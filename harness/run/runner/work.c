@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "base/process/status.h"
+#include "harness/store/logs/message.h"
 
 #define DIGITS "0123456789"
 #define EPOCH_DIGITS 10
@@ -18,7 +19,7 @@
 /* ---- Processes ---- */
 
 /* The process's own total includes its dead children, so a loop that starts a program would raise it. */
-static int64_t moved_by_threads(pid_t pid) {
+static int64_t read_by_threads(pid_t pid) {
   char path[64];
   snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
   DIR *threads = opendir(path);
@@ -28,9 +29,9 @@ static int64_t moved_by_threads(pid_t pid) {
   for (unsigned long tid; (tid = directory_next_number(threads)) != 0;) {
     snprintf(path, sizeof path, "/proc/%d/task/%lu/io", (int)pid, tid);
     FILE *file = fopen(path, "re");
-    long long read_bytes, written_bytes;
-    if (file && fscanf(file, "rchar: %lld wchar: %lld", &read_bytes, &written_bytes) == 2)
-      total += read_bytes + written_bytes;
+    long long bytes;
+    if (file && fscanf(file, "rchar: %lld", &bytes) == 1)
+      total += bytes;
     if (file)
       fclose(file);
   }
@@ -39,8 +40,20 @@ static int64_t moved_by_threads(pid_t pid) {
 }
 
 void work_add_process(struct work *work, pid_t pid) {
-  work->moved_bytes += moved_by_threads(pid);
+  work->read_bytes += read_by_threads(pid);
   work->memory_bytes += MAX(process_status_number(pid, "VmHWM"), 0) * 1024;
+}
+
+void work_add_network(struct work *work, pid_t pid) {
+  char line[512];
+  snprintf(line, sizeof line, "/proc/%d/net/dev", (int)pid);
+  FILE *devices = fopen(line, "re");
+  if (!devices)
+    return;
+  for (long long bytes; fgets(line, sizeof line, devices);)
+    if (sscanf(line, "%*[^:]:%lld", &bytes) == 1)
+      work->received_bytes += bytes;
+  fclose(devices);
 }
 
 /* ---- Files ---- */
@@ -68,6 +81,21 @@ static uint64_t hash_without_times(const char *line) {
   return hash;
 }
 
+/* A counter alone may be that of a retry. One that has a goal, as in "17 of 40", "17/40" or "42%", must end.
+ */
+static uint64_t hash_of_step(const char *line) {
+  const struct log_message message = log_message_of(line, 0);
+  uint64_t hash = checksum(message.text, strlen(message.text));
+  for (const char *at = line + strcspn(line, DIGITS); *at != '\0'; at += strcspn(at, DIGITS)) {
+    const size_t digits = strspn(at, DIGITS);
+    const char *rest = at + digits;
+    if (*rest == '%' || fnmatch("@(/| / | of )[0-9]*", rest, FNM_EXTMATCH) == 0)
+      hash = checksum_fold(hash, at, digits);
+    at = rest;
+  }
+  return hash;
+}
+
 static void read_log(struct log_reader *log, const char *path, off_t size) {
   if (!log->has_begun)
     *log = (struct log_reader){.has_begun = true, .offset = size};
@@ -84,8 +112,10 @@ static void read_log(struct log_reader *log, const char *path, off_t size) {
   for (ssize_t length; log->offset < size && (length = getline(&line, &capacity, file)) > 0;) {
     if (line[length - 1] != '\n')
       break;
-    if (!is_cut)
+    if (!is_cut) {
       hash_table_add(&log->lines, sizeof(uint64_t), hash_without_times(line));
+      hash_table_add(&log->steps, sizeof(uint64_t), hash_of_step(line));
+    }
     is_cut = false;
     log->offset += length;
   }
@@ -105,6 +135,7 @@ void work_add_files(struct work *work, const char *directory, struct log_reader 
       work->file_bytes += entry->fts_statp->st_size;
   }
   work->log_lines = (int64_t)log->lines.count;
+  work->log_steps = (int64_t)log->steps.count;
   if (walk)
     fts_close(walk);
   free(roots[0]);
@@ -112,4 +143,5 @@ void work_add_files(struct work *work, const char *directory, struct log_reader 
 
 void log_reader_free(struct log_reader *log) {
   hash_table_free(&log->lines, sizeof(uint64_t));
+  hash_table_free(&log->steps, sizeof(uint64_t));
 }

@@ -21,6 +21,8 @@ describe "python3 -c 'import time; [open(\"/dev/zero\", \"rb\").read(1 << 22) an
 expect 0 'n2 is still loading data' "${run[@]}" --schedule kill.json
 describe 'while sleep 0.2; do echo "$(date +%T.%N) waiting for the lock"; done'
 expect 1 'did not recover within 13' "${run[@]}" --schedule kill.json
+describe 'for i in $(seq 9000); do echo "waiting for the lock, attempt $i"; sleep 0.2; done'
+expect 1 'did not recover within 18' "${run[@]}" --schedule kill.json
 
 describe true 'consistency sequential'
 STREAMS=1 LAG=6 expect 0 'the replicas still differ' "${run[@]}" --nemesis none --time 8s
@@ -56,18 +58,27 @@ printf '%s\n' 'start mkdir $DATA/started || touch $LOCKS/restarted; exec python3
 LOCKS=$(mktemp -d -p "$scratch") expect 0 '' "${run[@]}" --system ./locks --schedule kill.json --time 4s --live-within 3s \
   --allow unchecked-locks
 
-# Stops all processes of a run for longer than its bound, while a node restarts.
 descendants() { for child in $(pgrep -P "$1"); do echo "$child" && descendants "$child"; done; }
+
+stall() { # NAME EVENT FLAG...: stops all processes of a run for 12 s, once events.jsonl matches EVENT
+  "${run[@]}" --name "$1" "${@:3}" >stalled.log 2>&1 </dev/null &
+  local pid=$! stopped
+  await_text "$store/$1/*/events.jsonl" "$2" "$pid"
+  mapfile -t stopped < <(descendants "$pid")
+  kill -STOP "${stopped[@]}" 2>/dev/null
+  sleep 12
+  kill -CONT "${stopped[@]}" 2>/dev/null
+  wait "$pid" || fail "a stall failed the run $1: $(cat stalled.log)"
+  expect 0 'this machine stood still for 1' cat stalled.log
+}
+
 describe 'for i in $(seq 30); do sleep 0.1; done'
-"${run[@]}" --name stalled --schedule kill.json --live-within 8s >stalled.log 2>&1 </dev/null &
-pid=$!
-await_text "$store/stalled/*/events.jsonl" 'waiting for the cluster' "$pid"
-mapfile -t stopped < <(descendants "$pid")
-kill -STOP "${stopped[@]}" 2>/dev/null
-sleep 12
-kill -CONT "${stopped[@]}" 2>/dev/null
-wait "$pid" || fail "a stall failed the run: $(cat stalled.log)"
-expect 0 '"of":"processors"' cat "$store/latest/events.jsonl"
+stall recovering 'waiting for the cluster' --schedule kill.json --live-within 8s
+# The faults that were due during the stall keep their distance.
+describe true
+jq '.faults = [3000, 4000, 5000 | {fault: "pause", targets: ["n1"], at_ms: ., for_ms: 300}]' kill.json >pauses.json
+stall loaded '"phase":"running"' --schedule pauses.json --time 7s
+expect 0 '' jq -e '[.faults[].at_ms] | length == 3 and .[2] - .[0] > 1000' "$store/latest/schedule.json"
 
 expect_nothing_left "at the end"
 finish

@@ -546,11 +546,15 @@ Test(pace, paced_faults_leave_the_rotation_and_occur_at_their_pace) {
     cr_assert(gap_ns >= SECOND && gap_ns <= 3 * SECOND);
     last_ns = script.entries[due].at_ns;
     in_a_minute += last_ns < 60 * SECOND;
-    paces_plan_next(&paces, script.entries[due].pace, &script);
+    paces_continue(&paces, &script, last_ns);
     script.entries[due].done = true;
   }
   cr_assert(in_a_minute >= 20 && in_a_minute <= 60);
   cr_assert_eq(script.count, 2, "a day of faults needs the memory of two");
+  const int64_t late_ns = last_ns + 60 * SECOND;
+  paces_continue(&paces, &script, late_ns);
+  script.entries[script_due(&script, late_ns)].done = true;
+  cr_assert_gt(script_when(&script), late_ns, "only one of the missed faults is made up");
   paces_free(&paces);
   script_free(&script);
   struct error error = {0};

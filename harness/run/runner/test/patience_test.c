@@ -18,8 +18,8 @@ static int64_t gives_up_at(struct patience_look look, struct work step, int seco
   int64_t now_s = 5;
   for (; now_s < MAX(PERIOD_S, patience.until_ns / NS_PER_S); now_s++) {
     const int64_t steps = MIN(now_s, seconds);
-    look.work = (struct work){steps * step.moved_bytes, steps * step.memory_bytes, steps * step.file_bytes,
-                              steps * step.log_lines};
+    look.work = (struct work){steps * step.read_bytes, steps * step.received_bytes, steps * step.memory_bytes,
+                              steps * step.file_bytes, steps * step.log_lines,      steps * step.log_steps};
     patience_note(&patience, &look, now_s * NS_PER_S);
   }
   return now_s;
@@ -31,25 +31,32 @@ static const struct patience_look loading = {.is_starting = true, .is_closed = t
 Test(patience, a_node_without_signs_gets_little_more_time) {
   cr_expect_eq(gives_up_at(lagging, (struct work){}, FOR_EVER), PERIOD_S);
   cr_expect_eq(gives_up_at(loading, (struct work){}, FOR_EVER), 45);
-  cr_expect_eq(gives_up_at(loading, (struct work){.moved_bytes = 4096}, FOR_EVER), 45, "it polls a file");
+  cr_expect_eq(gives_up_at(loading, (struct work){.read_bytes = 4096}, FOR_EVER), 45, "it polls a file");
 }
 
 Test(patience, progress_counts_until_it_stops_and_not_for_ever) {
   const struct work steps[] = {
-      {.moved_bytes = MIB}, {.memory_bytes = MIB}, {.file_bytes = MIB}, {.log_lines = 1}};
+      {.read_bytes = MIB}, {.memory_bytes = MIB}, {.file_bytes = MIB}, {.log_lines = 1, .log_steps = 1}};
   for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
     cr_expect_eq(gives_up_at(loading, steps[i], 100), 100 + PERIOD_S / 2, "%zu", i);
     cr_expect_eq(gives_up_at(loading, steps[i], FOR_EVER), 6 * PERIOD_S, "%zu", i);
   }
+  const struct work replay = {.read_bytes = 2 * MIB, .received_bytes = MIB};
+  cr_expect_eq(gives_up_at(refusing, replay, 100), 100 + PERIOD_S / 2, "it listens while it loads");
   cr_expect_eq(gives_up_at(lagging, (struct work){.file_bytes = MIB}, 100), 100 + PERIOD_S / 2,
                "it gets a snapshot");
 }
 
 Test(patience, refusals_and_elections_buy_little_time) {
-  const struct work refusals = {.moved_bytes = MIB, .memory_bytes = MIB, .log_lines = 300},
+  const struct work refusals = {.read_bytes = MIB,
+                                .received_bytes = MIB + 9000,
+                                .memory_bytes = MIB,
+                                .log_lines = 300},
                     elections = {.file_bytes = 30, .log_lines = 1};
   cr_expect_eq(gives_up_at(lagging, refusals, FOR_EVER), PERIOD_S);
   cr_expect_eq(gives_up_at(refusing, refusals, FOR_EVER), 2 * PERIOD_S);
+  cr_expect_eq(gives_up_at(loading, (struct work){.log_lines = 1}, FOR_EVER), 2 * PERIOD_S,
+               "it counts its attempts");
   cr_expect_eq(gives_up_at(refusing, elections, FOR_EVER), 2 * PERIOD_S);
 }
 
@@ -95,6 +102,18 @@ Test(work, a_line_is_new_only_if_more_than_its_time_differs) {
   log_reader_free(&reader);
 }
 
+Test(work, a_counter_is_a_step_only_if_it_has_a_goal) {
+  struct log_reader reader = {};
+  lines_after(&reader, "");
+  lines_after(&reader,
+              "17:04:05 retry 1 after 12 ms\n17:04:06 retry 2 after 15 ms\n17:04:07 retry 3 after 9 ms\n");
+  cr_expect_eq(reader.steps.count, 1);
+  lines_after(&reader,
+              "loaded 1 of 9\nloaded 2 of 9\nsegment 1/9\nsegment 2/9\ndone: 10%\ndone: 20%\ndone: 20%\n");
+  cr_expect_eq(reader.steps.count, 7);
+  log_reader_free(&reader);
+}
+
 Test(work, a_process_shows_what_it_reads_and_allocates) {
   struct work before = {}, after = {};
   work_add_process(&before, getpid());
@@ -103,7 +122,7 @@ Test(work, a_process_shows_what_it_reads_and_allocates) {
   FILE *zeros = fopen("/dev/zero", "re");
   cr_assert_eq(fread(memory, 1, size, zeros), size);
   work_add_process(&after, getpid());
-  cr_expect_geq(after.moved_bytes - before.moved_bytes, (int64_t)size);
+  cr_expect_geq(after.read_bytes - before.read_bytes, (int64_t)size);
   cr_expect_geq(after.memory_bytes - before.memory_bytes, MIB);
   fclose(zeros);
   free(memory);
