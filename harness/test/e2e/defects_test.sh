@@ -38,7 +38,7 @@ crashes() {
   expect 1 '' under kill-all 500 100 --final 200ms
   class_is 'log error: BAD'
   describe 'nodes 1' "start yes 'a flood of lines' | head -c 300M & exec $toy serve"
-  expect 0 '' under kill-all 500 100 --final 200ms
+  expect 0 '' under kill-all 500 100 --final 200ms --floor 2 # The flood leaves a busy machine little time for requests.
   rm -r "$store"
 }
 

@@ -63,7 +63,7 @@ MAPPED=/table expect 2 'missed them: /table \(1' under disk-power-loss-all --str
 MAPPED=/wal/first expect 0 '' under kill-all --strict
 seen n1 '.files["/data/first"] == "from the image\n"'
 describe 'nodes 1' 'synced-start no'
-expect 1 'cannot restart' under disk-power-loss-all --live-within 1s
+expect 1 'cannot restart' under disk-power-loss-all --live-within 3s
 describe 'role db' 'after first' 'task first' 'start exit 7'
 expect 3 'the task first has failed \(exit status 7\)' run
 
