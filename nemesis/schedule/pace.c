@@ -85,13 +85,14 @@ static void remove_paced_faults(const struct pace *pace, const struct fault **fa
 struct paces paces_begin(const char *const *texts, uint64_t seed, int64_t duration_ns,
                          const struct facts *facts, const struct fault **faults, size_t *count,
                          struct script *script) {
-  struct paces paces = {.duration_ns = duration_ns, .facts = *facts};
-  while (texts && texts[paces.count])
-    paces.count++;
-  paces.all = paces.count > 0 ? xcalloc(paces.count, sizeof *paces.all) : nullptr;
+  size_t text_count = 0;
+  while (texts && texts[text_count])
+    text_count++;
+  const struct paces paces = {text_count > 0 ? xcalloc(text_count, sizeof *paces.all) : nullptr, text_count,
+                              duration_ns, *facts};
   struct random random;
   random_seed(&random, seed ^ 0x70616365);
-  for (size_t i = 0; i < paces.count; i++) {
+  for (size_t i = 0; i < text_count; i++) {
     struct pace *pace = &paces.all[i];
     pace->random = random_split(&random);
     const int status = parse(texts[i], pace, NULL);
