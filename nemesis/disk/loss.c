@@ -136,6 +136,7 @@ static void count_torn(struct volume *volume, struct disk_inode *inode) {
 }
 
 int volume_lose(struct volume *volume, const struct disk_loss *loss) {
+  volume_commit_if_due(volume); /* A request commits only after its response, which the node may have seen. */
   /* POSIX promises no order within an append. */
   const bool allows_gaps = loss->keeps != KEEPS_GAPLESS_SUBSET || volume->durable_names != NAMES_OF_JOURNAL;
   struct inode_list files = list_changed(&volume->inodes);

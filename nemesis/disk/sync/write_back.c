@@ -9,11 +9,15 @@
 #define INTERVAL_MS 1000
 
 void volume_commit_if_due(struct volume *volume) {
-  if (!volume->orders.is_commit_due)
-    return;
-  volume->orders.is_commit_due = false;
-  if (volume->durable_names == NAMES_OF_JOURNAL)
-    names_commit(&volume->names);
+  /* A power loss must also wait for a commit that another thread has begun. */
+  static pthread_mutex_t committing = PTHREAD_MUTEX_INITIALIZER;
+  pthread_mutex_lock(&committing);
+  if (volume->orders.is_commit_due) {
+    volume->orders.is_commit_due = false;
+    if (volume->durable_names == NAMES_OF_JOURNAL)
+      names_commit(&volume->names);
+  }
+  pthread_mutex_unlock(&committing);
 }
 
 void volume_write_back(struct volume *volume, int64_t age_ns) {
