@@ -14,7 +14,8 @@ given() { # MOUNT-OPTIONS COMMAND CODE TEXT
 }
 restart='mkdir started ||'
 given size=16m "$restart fallocate -l 20M big || exit" 3 'too little disk space.*says so'
-given size=16m 'fallocate -l 9M "$(mktemp -p "$DATA")" 2>/dev/null || exit' 3 'too little disk space.*a file of 9'
+# The restart only gives up. A second file would fill tmpfs for a moment before it failed, and Assay's own writes might fail first.
+given size=16m "$restart exit; "'fallocate -l 9M "$DATA/big"' 3 'too little disk space.*a file of 9'
 given size=16m "$restart head -c 20M /dev/zero >big 2>/dev/null" 3 'too little disk space'
 given nr_inodes=99 "$restart touch \$(seq 99) 2>/dev/null || exit" 3 'too little disk space.*inodes'
 given size=16m "$restart exit" 1 'Note: The test machine had only'
