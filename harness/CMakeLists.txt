@@ -65,7 +65,7 @@ harness_sources(cluster/image enter.c root.c user.c)
 harness_sources(cluster/nemesis agent.c availability.c by_hand.c control.c nemesis.c survey.c)
 harness_sources(cluster/reference members.c members_record.c observer.c workers.c zookeeper.c)
 harness_sources(run analysis.c client.c collect.c diagnose.c fault_commands.c guard.c run.c)
-harness_sources(run/runner children.c commands.c crowded.c events.c inspector.c marks.c overtime.c patience.c probing.c
+harness_sources(run/runner children.c commands.c crowded.c events.c inspector.c marks.c overtime.c probing.c recovery_limit.c
   recovering.c recovery.c rejoin.c runner.c service.c space.c watch.c work.c)
 harness_sources(campaign rerun.c series.c)
 harness_sources(campaign/jobs capacity.c jobs.c overload.c)

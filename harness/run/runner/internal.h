@@ -6,8 +6,8 @@
 
 #include "harness/common/live.h"
 #include "harness/run/runner/inspector.h"
-#include "harness/run/runner/patience.h"
 #include "harness/run/runner/recovery.h"
+#include "harness/run/runner/recovery_limit.h"
 #include "harness/run/runner/rejoin.h"
 #include "harness/run/runner/runner.h"
 #include "harness/run/runner/service.h"
@@ -71,11 +71,11 @@ struct runner {
   int64_t began_ns, clients_began_ns, healed_ns, load_began_ns;
   int64_t fault_healed_ns; /* the end of the last fault, which may be long before `healed_ns` */
   int64_t retransmit_ns;   /* the last TCP retransmission that was pending at `healed_ns` */
-  /* These, and the times of `overtime`, `crowd` and `patience`, are those of time_running_ns(). */
+  /* These, and the times of `overtime`, `crowd` and `recovery_limit`, are those of time_running_ns(). */
   int64_t deadline_ns;   /* of the phase */
   int64_t recover_by_ns; /* the deadline for the recovery after the last heal */
   int64_t look_due_ns;   /* when the nodes' work is measured next */
-  struct patience patience;
+  struct recovery_limit recovery_limit;
   char primary[16];
   uint64_t term;
   char faults[FAULTS_SHOWN_MAX][96];
@@ -151,7 +151,7 @@ void runner_take_survey(void *context, unsigned topics);
 int64_t runner_recovery_time_ns(const struct runner *runner);
 int64_t runner_backoff_left_ns(const struct runner *runner);
 /* Adds the extension, if there was one, to the event of a missed recovery. */
-void runner_describe_patience(const struct runner *runner, json_t *event);
+void runner_describe_recovery_limit(const struct runner *runner, json_t *event);
 
 /* crowded.c. Call the first several times a second. */
 void runner_note_crowd(struct runner *runner);

@@ -38,25 +38,25 @@ void runner_begin_recovery(struct runner *runner) {
   const int64_t now_ns = time_running_ns();
   if (runner->had_network_fault && !settings->cluster.system->traits.recovers_promptly)
     inspector_request(&runner->inspector, SURVEY_RETRANSMISSIONS);
-  runner->patience = (struct patience){.began_ns = now_ns, .period_ns = settings->live_within_ns};
+  runner->recovery_limit = (struct recovery_limit){.began_ns = now_ns, .period_ns = settings->live_within_ns};
   runner->look_due_ns = now_ns + settings->live_within_ns / FIRST_LOOK_DIVISOR;
   allow_until(runner, now_ns + runner_recovery_time_ns(runner));
 }
 
 void runner_watch_recovery(struct runner *runner) {
   const int64_t now_ns = time_running_ns();
-  const struct patience *patience = &runner->patience;
+  const struct recovery_limit *limit = &runner->recovery_limit;
   if (runner->phase != RECOVERING || runner->plan->settings->live_within_given ||
       now_ns < runner->look_due_ns)
     return;
   runner->look_due_ns = now_ns + LOOK_INTERVAL_NS;
   inspector_request(&runner->inspector, SURVEY_WORK);
   /* Nodes and their signs take turns, so the first reason stays. */
-  if (now_ns < patience->began_ns + patience->period_ns || now_ns >= patience->until_ns ||
+  if (now_ns < limit->began_ns + limit->period_ns || now_ns >= limit->until_ns ||
       runner->overtime.reason[0] != '\0')
     return;
   char reason[sizeof runner->overtime.reason];
-  snprintf(reason, sizeof reason, "%s %s", runner->inspector.nodes[patience->node].name, patience->sign);
+  snprintf(reason, sizeof reason, "%s %s", runner->inspector.nodes[limit->node].name, limit->sign);
   runner_announce(runner, reason);
 }
 
@@ -66,12 +66,12 @@ static void take_work(struct runner *runner) {
     const char *name = inspector->nodes[node].name;
     if (!recovery_awaits(&runner->recovery, name, time_monotonic_ns()))
       continue;
-    const struct patience_look look = {node, recovery_is_starting(&runner->recovery, name),
-                                       inspector_is_closed(inspector, node),
-                                       inspector->nodes[node].view.work};
-    patience_note(&runner->patience, &look, time_running_ns());
+    const struct recovery_limit_look look = {node, recovery_is_starting(&runner->recovery, name),
+                                             inspector_is_closed(inspector, node),
+                                             inspector->nodes[node].view.work};
+    recovery_limit_note(&runner->recovery_limit, &look, time_running_ns());
   }
-  allow_until(runner, runner->patience.until_ns);
+  allow_until(runner, runner->recovery_limit.until_ns);
 }
 
 void runner_take_survey(void *context, unsigned topics) {
@@ -79,16 +79,16 @@ void runner_take_survey(void *context, unsigned topics) {
   if (topics & SURVEY_RETRANSMISSIONS) {
     for (size_t node = 0; node < runner->inspector.count; node++)
       runner->retransmit_ns = MAX(runner->retransmit_ns, runner->inspector.nodes[node].view.retransmit_ns);
-    allow_until(runner, runner->patience.began_ns + runner_recovery_time_ns(runner));
+    allow_until(runner, runner->recovery_limit.began_ns + runner_recovery_time_ns(runner));
   }
   if ((topics & SURVEY_WORK) && runner->phase == RECOVERING)
     take_work(runner);
 }
 
-void runner_describe_patience(const struct runner *runner, json_t *event) {
-  const struct patience *patience = &runner->patience;
-  if (runner->phase != RECOVERING || patience->until_ns <= patience->began_ns + patience->period_ns)
+void runner_describe_recovery_limit(const struct runner *runner, json_t *event) {
+  const struct recovery_limit *limit = &runner->recovery_limit;
+  if (runner->phase != RECOVERING || limit->until_ns <= limit->began_ns + limit->period_ns)
     return;
-  document_set(event, "waited_ns", (patience->until_ns - patience->began_ns) / NS_PER_S * NS_PER_S);
-  json_object_set_new(event, "active_node", json_string(runner->inspector.nodes[patience->node].name));
+  document_set(event, "waited_ns", (limit->until_ns - limit->began_ns) / NS_PER_S * NS_PER_S);
+  json_object_set_new(event, "active_node", json_string(runner->inspector.nodes[limit->node].name));
 }

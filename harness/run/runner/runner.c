@@ -201,7 +201,7 @@ static void miss_recovery(struct runner *runner) {
       json_pack("{s:s, s:b, s:b, s:b, s:b, s:o, s:b}", "event", "live", "live", false, "writes",
                 !refuses_writes(runner), "settled", runner->settled, "leader", runner->primary[0] != '\0',
                 "nodes", nodes, "crowded", crowd == CROWD_WAS_PRESENT);
-  runner_describe_patience(runner, event);
+  runner_describe_recovery_limit(runner, event);
   runner_note(runner, event);
   runner_enter(runner, DRAINING);
 }

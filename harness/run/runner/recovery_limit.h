@@ -1,13 +1,13 @@
-/* patience.h: decides how much longer than the default a recovery may take, from the signs of progress that
- * its nodes give. The caller supplies the time. docs/internals/judging.md has the rules. */
-#ifndef ASSAY_HARNESS_RUN_RUNNER_PATIENCE_H
-#define ASSAY_HARNESS_RUN_RUNNER_PATIENCE_H
+/* recovery_limit.h: decides how much longer than the default a recovery may take, from the signs of progress
+ * that its nodes give. The caller supplies the time. docs/internals/judging.md has the rules. */
+#ifndef ASSAY_HARNESS_RUN_RUNNER_RECOVERY_LIMIT_H
+#define ASSAY_HARNESS_RUN_RUNNER_RECOVERY_LIMIT_H
 
 #include "harness/run/runner/work.h"
 #include "nemesis/schedule/faults.h"
 
 /* One look at a node for which the recovery waits. */
-struct patience_look {
+struct recovery_limit_look {
   size_t node;      /* From 0 */
   bool is_starting; /* A fault has restarted it, and it has neither served nor crashed since. */
   bool is_closed;   /* It does not listen yet. */
@@ -15,9 +15,9 @@ struct patience_look {
 };
 
 /* The caller sets the first two members, and the rest to zero. */
-struct patience {
+struct recovery_limit {
   int64_t began_ns, period_ns; /* The start of the recovery, and its default time */
-  struct patience_node {
+  struct recovery_limit_node {
     bool is_known;
     struct work marks;       /* What counted as progress last */
     int64_t most_file_bytes; /* Ever seen */
@@ -29,6 +29,7 @@ struct patience {
   const char *sign; /* What that node does, as in "is still starting" */
 };
 
-void patience_note(struct patience *patience, const struct patience_look *look, int64_t now_ns);
+void recovery_limit_note(struct recovery_limit *limit, const struct recovery_limit_look *look,
+                         int64_t now_ns);
 
 #endif

@@ -2,8 +2,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "harness/run/runner/patience.h"
 #include "harness/run/runner/recovery.h"
+#include "harness/run/runner/recovery_limit.h"
 #include "harness/test/scratch.h"
 
 #define PERIOD_S 30
@@ -13,28 +13,28 @@
 TestSuite(work, SCRATCH);
 
 /* Returns the second at which Assay gives up on a node that does `step` each second, for `seconds`. */
-static int64_t gives_up_at(struct patience_look look, struct work step, int seconds) {
-  struct patience patience = {.began_ns = 0, .period_ns = PERIOD_S * NS_PER_S};
+static int64_t gives_up_at(struct recovery_limit_look look, struct work step, int seconds) {
+  struct recovery_limit limit = {.began_ns = 0, .period_ns = PERIOD_S * NS_PER_S};
   int64_t now_s = 5;
-  for (; now_s < MAX(PERIOD_S, patience.until_ns / NS_PER_S); now_s++) {
+  for (; now_s < MAX(PERIOD_S, limit.until_ns / NS_PER_S); now_s++) {
     const int64_t steps = MIN(now_s, seconds);
     look.work = (struct work){steps * step.read_bytes, steps * step.received_bytes, steps * step.memory_bytes,
                               steps * step.file_bytes, steps * step.log_lines,      steps * step.log_steps};
-    patience_note(&patience, &look, now_s * NS_PER_S);
+    recovery_limit_note(&limit, &look, now_s * NS_PER_S);
   }
   return now_s;
 }
 
-static const struct patience_look loading = {.is_starting = true, .is_closed = true},
-                                  refusing = {.is_starting = true}, lagging = {};
+static const struct recovery_limit_look loading = {.is_starting = true, .is_closed = true},
+                                        refusing = {.is_starting = true}, lagging = {};
 
-Test(patience, a_node_without_signs_gets_little_more_time) {
+Test(recovery_limit, a_node_without_signs_gets_little_more_time) {
   cr_expect_eq(gives_up_at(lagging, (struct work){}, FOR_EVER), PERIOD_S);
   cr_expect_eq(gives_up_at(loading, (struct work){}, FOR_EVER), 45);
   cr_expect_eq(gives_up_at(loading, (struct work){.read_bytes = 4096}, FOR_EVER), 45, "it polls a file");
 }
 
-Test(patience, progress_counts_until_it_stops_and_not_for_ever) {
+Test(recovery_limit, progress_counts_until_it_stops_and_not_for_ever) {
   const struct work steps[] = {
       {.read_bytes = MIB}, {.memory_bytes = MIB}, {.file_bytes = MIB}, {.log_lines = 1, .log_steps = 1}};
   for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
@@ -47,7 +47,7 @@ Test(patience, progress_counts_until_it_stops_and_not_for_ever) {
                "it gets a snapshot");
 }
 
-Test(patience, refusals_and_elections_buy_little_time) {
+Test(recovery_limit, refusals_and_elections_buy_little_time) {
   const struct work refusals = {.read_bytes = MIB,
                                 .received_bytes = MIB + 9000,
                                 .memory_bytes = MIB,
@@ -60,7 +60,7 @@ Test(patience, refusals_and_elections_buy_little_time) {
   cr_expect_eq(gives_up_at(refusing, elections, FOR_EVER), 2 * PERIOD_S);
 }
 
-Test(patience, a_healthy_follower_buys_no_time_for_a_dead_node) {
+Test(recovery_limit, a_healthy_follower_buys_no_time_for_a_dead_node) {
   struct recovery recovery;
   recovery_init(&recovery, 1);
   recovery_note_last_heal(&recovery, 10);
