@@ -3,7 +3,7 @@ add_library(assay-histories STATIC
   packed/packed_file.c packed/seek_table.c packed/compress.c
   lines/decode.c lines/batch.c lines/processes.c lines/lines.c lines/quick.c lines/matching.c lines/parser.c lines/parser_defect.c
   lines/header.c lines/feed.c lines/line_time.c lines/parts.c lines/encode.c lines/output.c
-  foreign/recorders.c foreign/encoding.c foreign/wrapping.c foreign/recognise.c foreign/edn.c foreign/foreign.c
+  foreign/recorders.c foreign/envelopes.c foreign/resemblance.c foreign/recognise.c foreign/edn.c foreign/foreign.c
   foreign/translation.c foreign/rows.c foreign/literal.c foreign/log.c foreign/table.c values/etcd_operation.c values/log_call.c
   foreign/etcd/absences.c foreign/etcd/by_key.c foreign/etcd/calls.c foreign/etcd/etcd.c foreign/etcd/record.c foreign/etcd/whole.c
   time/clock.c time/event_times.c time/order.c time/sort.c time/spelling.c time/unit.c
@@ -12,7 +12,7 @@ add_library(assay-histories STATIC
   meaning/form.c meaning/meaning.c meaning/model.c meaning/receipts.c meaning/results.c)
 target_link_libraries(assay-histories PUBLIC assay-operations PkgConfig::zlib PkgConfig::libzstd)
 
-foreach(name roundtrip read recorders times quick foreign literal forms wrapping recognise history merge compress)
+foreach(name roundtrip read recorders times quick foreign literal forms envelopes recognise history merge compress)
   assay_test(histories-${name} test/${name}_test.c test/random_history.c LINK assay-histories)
 endforeach()
 assay_test(histories-canonical test/canonical_test.c LINK assay-histories)

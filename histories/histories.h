@@ -265,7 +265,7 @@ struct read_options {
   bool splits_etcd;             /* Read FORMAT_ETCD key by key, unless `model` is etcd */
 };
 
-/* Reads a history in UTF-8 or UTF-16, optionally compressed with gzip or zstd. A `count` of 0 means a valid
+/* Reads a history in UTF-8, optionally compressed with gzip or zstd. A `count` of 0 means a valid
  * history without operations; a file in which nothing is recognised is an error.
  *
  * Malformed input gives ERR_BAD_INPUT with "FILE:LINE: problem; fix", or "FILE: …" if the file is not a

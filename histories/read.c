@@ -2,9 +2,8 @@
 #include <inttypes.h>
 
 #include "histories/arena.h"
-#include "histories/foreign/encoding.h"
+#include "histories/foreign/envelopes.h"
 #include "histories/foreign/recognise.h"
-#include "histories/foreign/wrapping.h"
 #include "histories/lines/parser.h"
 #include "histories/lines/parts.h"
 #include "histories/records/records.h"
@@ -162,7 +161,7 @@ static int read_foreign(struct line_source *source, enum history_format format,
   return result;
 }
 
-/* Reads unwrapped UTF-8 text in any format. */
+/* Reads text in any format. */
 static int read_text(struct line_source *source, const struct read_options *options, struct history **history,
                      struct error *error) {
   enum history_format format = options->format;
@@ -173,6 +172,11 @@ static int read_text(struct line_source *source, const struct read_options *opti
     if (format == FORMAT_LINES && (content == FORMAT_RECORDS || content == FORMAT_ETCD))
       format = FORMAT_LOG;
   }
+  /* A logger's objects may look like any JSON format. An operation that is read as it stands prevails. */
+  if (format != FORMAT_EDN && format != FORMAT_LOG && envelopes_come_first(lines_beginning(source), options))
+    format = FORMAT_LOG;
+  if (foreign_check_beginning(source->name, lines_beginning(source), format, error) != 0)
+    return ERR_BAD_INPUT;
   if (format != FORMAT_LINES)
     return read_foreign(source, format, options, history, error);
   const int result = parse_source(source, options, history, error);
@@ -181,39 +185,9 @@ static int read_text(struct line_source *source, const struct read_options *opti
   return result;
 }
 
-/* Maximum number of nested encodings and wrappings. A container's log saved by a spreadsheet in UTF-16 has
- * three. */
-#define MOST_LAYERS 6
-
-/* Reads `source`, removing its encodings and wrappings one layer at a time. */
-static int read_layers(struct line_source *source, int layers, const struct read_options *options,
+static int read_source(struct line_source *source, const struct read_options *options,
                        struct history **history, struct error *error) {
-  int result = lines_look(source, error);
-  const struct text beginning = lines_beginning(source);
-  if (result == 0)
-    result = recognise_non_history(source->name, beginning, error);
-  if (result != 0)
-    return result;
-  const enum encoding encoding = encoding_recognise(beginning);
-  const enum wrapping wrapping = encoding == ENCODING_UTF8 ? wrapping_recognise(beginning) : WRAPPING_NONE;
-  if (layers == MOST_LAYERS || (encoding == ENCODING_UTF8 && wrapping == WRAPPING_NONE))
-    return read_text(source, options, history, error);
-  result = lines_look_at_all(source, error);
-  if (result != 0)
-    return result;
-  struct bytes inside = {0};
-  struct line_source text;
-  bytes_reserve(&inside, 1); /* Make the pointer valid even if the content is empty. */
-  if (encoding != ENCODING_UTF8)
-    encoding_convert(encoding, text_make(source->at, source->left), options->budget, &inside);
-  else
-    wrapping_undo(wrapping, text_make(source->at, source->left), options->budget, &inside);
-  lines_from_memory(&text, source->name, (const char *)inside.data, inside.size);
-  text.budget = options->budget;
-  result = read_layers(&text, layers + 1, options, history, error);
-  lines_close(&text);
-  bytes_free(&inside);
-  return result;
+  return lines_look(source, error) ?: lines_take_carriage_returns(source, error) ?: read_text(source, options, history, error);
 }
 
 static void copy_last_warning(const struct history *history, struct error *warning) {
@@ -230,7 +204,7 @@ int history_read_as(const char *path, const struct read_options *options, struct
   if (result != 0)
     return result;
   struct history *read = NULL;
-  result = read_layers(&source, 0, options, &read, error);
+  result = read_source(&source, options, &read, error);
   copy_last_warning(read, warning);
   lines_close(&source);
   if (read_budget_check(options->budget, path, error) != 0) {
@@ -250,7 +224,7 @@ int history_parse(const char *name, const char *data, size_t size, struct histor
                   struct error *warning, struct error *error) {
   struct line_source source;
   lines_from_memory(&source, name, data, size);
-  const int result = read_layers(&source, 0, &(struct read_options){0}, history, error);
+  const int result = read_source(&source, &(struct read_options){0}, history, error);
   copy_last_warning(result == 0 ? *history : NULL, warning);
   lines_close(&source);
   return result;

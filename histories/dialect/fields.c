@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "histories/foreign/recorders.h"
 #include "histories/jscan.h"
 #include "histories/lines/put.h"
 
@@ -212,6 +211,18 @@ static const struct known_path *next_path(struct fields *fields, struct jscan *j
   return &fields->known[path.number];
 }
 
+/* Python writes Infinity or NaN as the return time of an operation that never returned. */
+static bool skip_endless_time(struct jscan *json) {
+  static const struct text words[] = {TEXT("Infinity"), TEXT("NaN")};
+  jscan_peek(json);
+  for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+    if (text_begins(text_make(json->at, (size_t)(json->end - json->at)), words[i])) {
+      json->at += words[i].size;
+      return true;
+    }
+  return false;
+}
+
 /* The recursion is bounded by the length of the paths in `renames`. */
 static void read_members(struct fields *fields, struct jscan *json, struct text outer,
                          const struct name_map *renames, enum field_naming naming) {
@@ -231,7 +242,9 @@ static void read_members(struct fields *fields, struct jscan *json, struct text 
     field->role = naming == NAMES_OF_LINES ? known->name.own_role : known->name.guessed_role;
     field->role = given ?: field->role;
     field->is_renamed = given != FIELD_OTHER;
-    fields->count += jscan_skip(json, &field->json);
+    field->json = text_of("null");
+    const bool is_end = field->role == FIELD_RETURN || field->role == FIELD_DURATION;
+    fields->count += (is_end && skip_endless_time(json)) || jscan_skip(json, &field->json);
   }
 }
 
@@ -245,17 +258,6 @@ bool fields_read(struct fields *fields, struct text object, const struct name_ma
   fields->count = fields->last = 0;
   read_members(fields, &json, (struct text){0}, renames, naming);
   return jscan_end(&json);
-}
-
-bool fields_read_repaired(struct fields *fields, struct text *object, const struct name_map *renames,
-                          enum field_naming naming) {
-  if (fields_read(fields, *object, renames, naming))
-    return true;
-  bytes_clear(&fields->repaired);
-  sanitise_json(*object, &fields->repaired);
-  *bytes_reserve(&fields->repaired, 1) = '\0';
-  *object = text_of_bytes(&fields->repaired);
-  return fields_read(fields, *object, renames, naming);
 }
 
 const struct field *fields_find(const struct fields *fields, enum field_role role) {
@@ -276,7 +278,6 @@ struct text fields_get(const struct fields *fields, enum field_role role) {
 
 void fields_free(struct fields *fields) {
   free(fields->all);
-  bytes_free(&fields->repaired);
   history_free(fields->paths);
   free(fields->known);
   *fields = (struct fields){0};

@@ -68,7 +68,6 @@ struct known_path {
 struct fields {
   struct field *all;
   size_t count, capacity;
-  struct bytes repaired;    /* The last object that needed a repair */
   struct history *paths;    /* Owns the paths */
   struct known_path *known; /* By the number of the path. Entry 0 stands for the start of an object. */
   size_t known_count, known_capacity;
@@ -84,10 +83,6 @@ enum field_naming {
  * by its members if `renames` has one of them. Returns false if `object` is not a valid JSON object. */
 bool fields_read(struct fields *fields, struct text object, const struct name_map *renames,
                  enum field_naming naming);
-/* Like fields_read(), but replaces a malformed `object` with a repaired copy (recorders.h) that `fields`
- * owns. */
-bool fields_read_repaired(struct fields *fields, struct text *object, const struct name_map *renames,
-                          enum field_naming naming);
 /* Returns the member with a role, or NULL. Renamed members take precedence, and then those that are not null.
  */
 const struct field *fields_find(const struct fields *fields, enum field_role role);

@@ -144,7 +144,7 @@ static bool take_character(struct edn *edn, struct bytes *out) {
   for (size_t i = 0; i < ARRAY_SIZE(named); i++)
     if (text_equal(word, text_of(named[i].name)))
       word = text_of(named[i].character);
-  encode_string(out, word);
+  encode_value_string(out, word);
   return true;
 }
 
@@ -185,7 +185,7 @@ static inline bool is(struct text word, const char *name, size_t size) {
 /* Appends a name as a JSON string. Most names need no escapes. */
 static void put_name(struct text name, unsigned byte_classes, struct bytes *out) {
   if (byte_classes & ODD) {
-    encode_string(out, name);
+    encode_value_string(out, name);
     return;
   }
   char *to = put_room(out, (size_t)name.size + 2);
@@ -200,6 +200,9 @@ static bool take_atom(struct edn *edn, struct bytes *out) {
   struct text word = take_word(edn, &byte_classes);
   if (word.size == 0)
     return fail(edn, "expected a value");
+  /* Text that was copied from a web page has these between its values, which would become one symbol. */
+  if ((byte_classes & ODD) && memmem(word.data, word.size, "\u00A0", strlen("\u00A0")))
+    return fail(edn, "a no-break space outside a string");
   if (word.data[0] == ':')
     put_name(text_make(word.data + 1, word.size - (size_t)1), byte_classes, out);
   else if (IS(word, "nil"))
@@ -223,7 +226,7 @@ static bool take_key(struct edn *edn, struct bytes *out, int depth) {
   bytes_append_u8(out, 0);
   canonical_append(text_make((const char *)out->data + start, out->size - 1 - start), &key);
   out->size = start;
-  encode_string(out, text_make((const char *)key.data, key.size));
+  encode_value_string(out, text_make((const char *)key.data, key.size));
   bytes_free(&key);
   return true;
 }

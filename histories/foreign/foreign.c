@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "histories/foreign/edn.h"
-#include "histories/foreign/encoding.h"
 #include "histories/foreign/etcd/etcd.h"
+#include "histories/foreign/resemblance.h"
 #include "histories/foreign/translation.h"
 #include "histories/lines/parser.h"
 #include "histories/records/records.h"
@@ -136,6 +136,30 @@ static struct text cut_padding(struct text content) {
   return content;
 }
 
+/* Returns true for Jepsen's results.edn: a map with :valid? before any operation. */
+static bool is_result(struct text beginning) {
+  if (!text_begins(beginning, text_of("{:")))
+    return false;
+  const char *valid = memmem(beginning.data, beginning.size, ":valid?", strlen(":valid?"));
+  return valid && !memmem(beginning.data, (size_t)(valid - beginning.data), ":process", strlen(":process"));
+}
+
+int foreign_check_beginning(const char *name, struct text beginning, enum history_format format,
+                            struct error *error) {
+  if (is_result(beginning))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "%s: this is the result of a Jepsen test, not a history; use history.edn from the same directory",
+        name);
+  const struct text content = cut_padding(beginning);
+  const char *zero = content.size > 0 ? memchr(content.data, '\0', content.size) : beginning.data;
+  if (format == FORMAT_LOG && beginning.size > 0 && zero &&
+      !memchr(beginning.data, '\n', (size_t)(zero - beginning.data)))
+    return error_set(error, ERR_BAD_INPUT, "%s: the first line has zero bytes%s", name,
+                     conversion_advice(beginning));
+  return 0;
+}
+
 static struct translation begin_translation(struct text content, struct foreign *foreign) {
   bytes_clear(&foreign->lines);
   foreign->line_start = 0;
@@ -156,17 +180,14 @@ static struct translation begin_translation(struct text content, struct foreign 
 size_t foreign_translate_piece(struct text content, enum history_format format, struct foreign *foreign) {
   /* The last operation always goes to the rest, which decides whether the file has a torn end. */
   const char *end = memrchr(content.data, '{', content.size);
-  struct bytes sanitised = {0};
   content.size = end ? (uint32_t)(end - content.data) : 0;
   struct translation translation = begin_translation(content, foreign);
-  const bool is_utf8 = !encoding_sanitise(content, NULL, &sanitised);
   struct error ignored;
-  bytes_free(&sanitised);
-  if (is_utf8 && format == FORMAT_EDN)
+  if (format == FORMAT_EDN)
     translate_edn(&translation, &ignored);
-  else if (is_utf8 && format == FORMAT_LOG)
+  else if (format == FORMAT_LOG)
     translate_record_lines(&translation);
-  else if (is_utf8)
+  else
     translate_objects(&translation, "\"type\"", &ignored);
   foreign->torn_line = 0;
   /* An error may have counted lines beyond the last operation. */
@@ -183,10 +204,7 @@ int foreign_translate(struct text content, enum history_format format, struct fo
   struct read_budget *budget = foreign->options->budget;
   struct error *error = foreign->parser->error;
   foreign->format = format;
-  struct bytes sanitised = {0};
   content = cut_padding(content);
-  if (encoding_sanitise(content, budget, &sanitised))
-    content = text_make((const char *)sanitised.data, sanitised.size);
   struct translation translation = begin_translation(content, foreign);
   translation.budget = budget;
   int result = 0;
@@ -198,7 +216,6 @@ int foreign_translate(struct text content, enum history_format format, struct fo
     result = translate_log(&translation, error);
   else
     result = translate_objects(&translation, format == FORMAT_ETCD ? "\"Input\"" : "\"type\"", error);
-  bytes_free(&sanitised);
   if (result != 0 || error->code != 0)
     return result ?: error->code;
   if (foreign->content == FORMAT_ETCD || foreign->content == FORMAT_RECORDS)

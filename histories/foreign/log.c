@@ -2,18 +2,26 @@
  *
  *   INFO  jepsen.util - 3   :invoke :write  4        an optional fifth column describes an error
  *
- * If no line has such columns, this file looks for EDN maps and JSON objects after any line prefix. */
+ * If no line has such columns, this file looks for EDN maps and JSON objects after any line prefix. Other
+ * text is skipped, unless it resembles an operation. */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "histories/foreign/edn.h"
+#include "histories/foreign/envelopes.h"
 #include "histories/foreign/recorders.h"
+#include "histories/foreign/resemblance.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
 #include "histories/jscan.h"
 #include "histories/records/records.h"
 
 #define PREFIX_MAX 200
+
+static bool holds(const char *at, const char *end, const char *word) {
+  return memmem(at, (size_t)(end - at), word, strlen(word)) != NULL;
+}
 
 /* Ends the line of the operation at `at`. It gets the time in the logger's prefix. */
 static void end_logged_line(struct translation *translation, const char *at) {
@@ -118,11 +126,22 @@ static bool is_operation(struct log_context *context, const struct place_in_log 
   return invocation || is_process(place->process, process_end) || is_function(context, f);
 }
 
+/* Returns true if `at` is in a string of a map or an object, such as the value of an operation. */
+static bool is_in_string(const char *line, const char *at) {
+  bool is_inside = false;
+  for (const char *byte = memchr(line, '{', (size_t)(at - line)); byte && byte < at; byte++)
+    if (*byte == '\\')
+      byte++;
+    else
+      is_inside ^= *byte == '"';
+  return is_inside;
+}
+
 static bool find_columns(const char *line, const char *end, struct log_context *context,
                          struct place_in_log *found) {
   for (const char *at = line; (at = memchr(at, ':', (size_t)(end - at))) != NULL; at++) {
     const size_t size = type_size(at, end);
-    if (size == 0 || at == line || !is_blank(at[-1]))
+    if (size == 0 || at == line || !is_blank(at[-1]) || is_in_string(line, at))
       continue;
     const char *process_end = at;
     while (process_end > line && is_blank(process_end[-1]))
@@ -175,6 +194,11 @@ static const char *append_columns(const struct place_in_log *place, struct forei
   row.cells[COLUMN_TYPE] = text_make(place->type, (size_t)(type_end - place->type));
   row.cells[COLUMN_F] = text_make(place->f, (size_t)(f_end - place->f));
   split_rest(text_make(rest, (size_t)(place->end - rest)), tabs, &row);
+  /* A colour would become a part of the process or the value, unless it is in a string. */
+  const struct text value = row.cells[COLUMN_VALUE];
+  if (memchr(place->process, '\x1B', (size_t)(f_end - place->process)) ||
+      (memchr(value.data, '\x1B', value.size) && !strchr("\"]}", value.data[value.size - 1])))
+    return UNREADABLE_OPERATION;
   const char *problem = row_append(&row, foreign);
   const bool answers = place->type[1] == 'o' || type_end - place->type == strlen(":invoke");
   const struct text after = row.cells[COLUMN_ERROR];
@@ -208,18 +232,28 @@ static size_t count_once(const struct place_in_log *places, size_t count) {
   return count % 2 == 0 ? half : count;
 }
 
-static void find_places(const struct translation *translation, struct bytes *places) {
+/* Returns the first other line that may be an operation too, or NULL. Maps do not count, because Jepsen
+ * repeats operations in those of its analysis. */
+static const char *find_places(const struct translation *translation, struct bytes *places) {
   struct place_in_log place;
+  const char *unread = NULL;
   struct log_context context = {0};
   for (const char *line = translation->begin, *end;
        line < translation->end && !read_budget_spent(translation->budget); line = end + 1) {
     end = memchr(line, '\n', (size_t)(translation->end - line));
     if (!end)
       end = translation->end;
+    const struct text text = text_make(line, (size_t)(end - line));
     if (find_columns(line, end, &context, &place))
       bytes_append(places, &place, sizeof place);
+    else if (!unread && places->size > 0 && resembles_columns(text) && !holds(line, end, "{:"))
+      unread = line;
+    else if (!unread && holds(line, end, "{\"") && !holds(line, end, "{:") &&
+             resembles_operation(text, &translation->dialect->members))
+      unread = line;
   }
   bytes_free(&context.functions);
+  return unread;
 }
 
 static bool has_value(const struct place_in_log *place) {
@@ -259,29 +293,14 @@ static int translate_places(struct translation *translation, const struct place_
 
 /* ---- Maps and objects ---- */
 
-/* Returns true if the object from `offset` to the end of the lines is a header or may be an operation. The
- * parser reports what such an operation lacks. */
+/* Returns true if the object from `offset` to the end of the lines is a header or may be an operation. */
 static bool belongs_to_history(const struct translation *translation, size_t offset) {
   struct fields *fields = &translation->foreign->fields;
   struct bytes *lines = &translation->foreign->lines;
   *bytes_reserve(lines, 1) = '\n';
-  struct text object = text_make(lines->data + offset, lines->size - offset);
-  fields_read_repaired(fields, &object, &translation->dialect->members, NAMES_OF_RECORDS);
-  int own = 0;
-  bool has_type = false, has_function = false;
-  for (size_t i = 0; i < fields->count; i++) {
-    const struct field *field = &fields->all[i];
-    if (text_begins(field->path, text_of("Input")) ||
-        (translation->foreign->count == 0 && text_equal(field->path, text_of("history"))))
-      return true;
-    own += field->is_renamed ? field->role <= FIELD_F : has_word(" process client type f ", field->path);
-    has_type |= has_word(" invoke ok fail info ", without_quotes(field->json));
-    has_function |= function_named(without_quotes(field->json)) != FUNCTION_OTHER;
-  }
-  const bool has_time = fields_get(fields, FIELD_CALL).data || fields_get(fields, FIELD_RETURN).data;
-  return (own >= 2 && (has_function || fields_get(fields, FIELD_PROCESS).data)) ||
-         (has_function && (has_type || has_time)) || (has_time && fields_get(fields, FIELD_F).data) ||
-         fields_are_record(fields);
+  fields_read(fields, text_make(lines->data + offset, lines->size - offset), &translation->dialect->members,
+              NAMES_OF_RECORDS);
+  return (translation->foreign->count == 0 && fields_are_header(fields)) || fields_may_be_operation(fields);
 }
 
 /* Appends the map or object at `at`, and returns its end. Returns NULL if it is neither, or is not closed
@@ -304,15 +323,58 @@ static const char *take_map(const char *at, const char *end, struct foreign *for
   return after;
 }
 
-static bool holds(const char *at, const char *end, const char *word) {
-  return memmem(at, (size_t)(end - at), word, strlen(word)) != NULL;
+/* Fails if a line of the text between two maps resembles an operation, and so must not be skipped. */
+static int check_skipped(struct translation *translation, const char *at, const char *to,
+                         struct error *error) {
+  for (const char *end; at < to && !read_budget_spent(translation->budget); at = end + 1) {
+    end = memchr(at, '\n', (size_t)(to - at)) ?: to;
+    if (resembles_operation(text_make(at, (size_t)(end - at)), &translation->dialect->members))
+      return translation_defect(translation, at, UNREADABLE_OPERATION, error);
+  }
+  return 0;
+}
+
+/* Returns why the object that ends the lines, from `offset` on, must not be skipped, or NULL. */
+static const char *find_unread(struct translation *translation, size_t offset) {
+  const struct bytes *lines = &translation->foreign->lines;
+  const struct text object = text_make(lines->data + offset, lines->size - offset);
+  const struct name_map *renames = &translation->dialect->members;
+  if (!jscan_is_valid(object.data, object.size))
+    return resembles_operation(object, renames) ? UNREADABLE_OPERATION : NULL;
+  return fields_hold_operation(&translation->foreign->fields, renames) ? ENCLOSED_OPERATION : NULL;
+}
+
+/* Returns true if the second line of the operation from `at` to `end` begins like the prefix of its first, as
+ * after `cat -n`. That prefix would be read as a part of its value. */
+static bool repeats_prefix(const struct translation *translation, const char *at, const char *end) {
+  const char *second = memchr(at, '\n', (size_t)(end - at));
+  if (!second++)
+    return false;
+  const char *first = at;
+  while (first > translation->begin && first[-1] != '\n' && at - first < PREFIX_MAX)
+    first--;
+  if (is_blank(*first)) {
+    first = skip_blanks(first, at);
+    second = skip_blanks(second, end);
+  }
+  if (first == at || at - first >= PREFIX_MAX)
+    return false;
+  return *first == *second || (isalnum((unsigned char)*first) && isalnum((unsigned char)*second));
+}
+
+/* Returns true if as many braces close as open. The line was then written to its end. */
+static bool is_closed(const char *at, const char *end) {
+  int64_t depth = 0;
+  for (; at < end; at++)
+    depth += (*at == '{') - (*at == '}');
+  return depth <= 0;
 }
 
 /* Extracts the maps that are operations, and skips other maps entirely. After the first unterminated map,
  * every map must end on its own line, so that the text is not scanned repeatedly. */
 static int translate_maps(struct translation *translation, struct error *error) {
   struct bytes *lines = &translation->foreign->lines;
-  const char *last_end = translation->begin, *previous = NULL;
+  const char *last_end = translation->begin, *checked = translation->begin, *previous = NULL;
   bool over_lines = true, are_objects = true;
   for (const char *at = translation->begin;
        !read_budget_spent(translation->budget) &&
@@ -325,22 +387,36 @@ static int translate_maps(struct translation *translation, struct error *error) 
         !after && (previous ? text_equal(translation_first_name(translation, at),
                                          translation_first_name(translation, previous))
                             : translation->foreign->count > 0 && at == translation->begin);
-    if (!after &&
-        (begins_like_previous || holds(at, line_end, ":process") || holds(at, line_end, "\"process\"")))
+    const bool is_damaged = !after && (begins_like_previous || holds(at, line_end, ":process") ||
+                                       holds(at, line_end, "\"process\""));
+    if ((after || is_damaged) && check_skipped(translation, checked, at, error) != 0)
+      return ERR_BAD_INPUT;
+    if (is_damaged && is_closed(at, line_end))
+      return translation_defect(translation, at, UNREADABLE_OPERATION, error);
+    if (is_damaged)
       return translation_end_torn(translation, at, "process", at, "unterminated operation", error);
+    checked = after ?: checked;
     if (after && belongs_to_history(translation, size)) {
+      if (repeats_prefix(translation, at, after))
+        return translation_defect(translation, at, PREFIXED_LINES, error);
       translation_note_text(translation, last_end, at);
       end_logged_line(translation, at);
       previous = at;
       last_end = after;
       are_objects &= !holds(at, after, ":process");
     } else {
+      const bool is_object = after && *translation_first_name(translation, at).data == '"';
+      const char *problem = is_object ? find_unread(translation, size) : NULL;
+      if (problem)
+        return translation_defect(translation, at, problem, error);
       lines->size = size;
     }
     if (!after)
       over_lines = false;
     at = after ? after : at + 1;
   }
+  if (check_skipped(translation, checked, translation->end, error) != 0)
+    return ERR_BAD_INPUT;
   translation_note_text(translation, last_end, translation->end);
   if (!are_objects)
     translation->foreign->text_line = 0;
@@ -364,6 +440,8 @@ void translate_record_lines(struct translation *translation) {
       continue;
     }
     foreign->lines.size = foreign->line_start;
+    if (memchr(line.data, '\0', line.size) || resembles_operation(line, &translation->dialect->members))
+      return;
     if (foreign->text_line == 0 && !is_ignorable(line))
       foreign->text_line = place.line;
   }
@@ -376,19 +454,50 @@ static int report_no_operations(const struct translation *translation, struct er
       trim(text_make(translation->begin, (size_t)(translation->end - translation->begin)));
   if (all.size == 0)
     return 0;
-  if (holds(translation->begin, translation->end, "'process':"))
-    return error_set(error, ERR_BAD_INPUT,
-                     "%s: this file has Python dictionaries, which are not supported; write them "
-                     "with json.dumps()",
-                     translation->name);
   return error_set(
       error, ERR_BAD_INPUT,
       "%s: this is not a history: it contains no operation, such as {\"process\": 0, \"type\": "
-      "\"invoke\", \"f\": \"read\"} or 0 :invoke :read nil; see docs/reference/history-formats.md for the formats",
-      translation->name);
+      "\"invoke\", \"f\": \"read\"} or 0 :invoke :read nil%s; see docs/reference/history-formats.md for the formats",
+      translation->name, conversion_advice(all));
+}
+
+static int translate_operations(struct translation *translation, struct error *error) {
+  struct bytes places = {0};
+  const char *unread = find_places(translation, &places);
+  const size_t count = places.size / sizeof(struct place_in_log);
+  int result = 0;
+  if (count == 0)
+    result = translate_maps(translation, error);
+  else if (unread)
+    result = translation_defect(translation, unread, UNREADABLE_OPERATION, error);
+  else
+    result =
+        translate_places(translation, (const struct place_in_log *)(const void *)places.data, count, error);
+  bytes_free(&places);
+  if (result == 0 && translation->foreign->count == 0 && !read_budget_spent(translation->budget))
+    result = report_no_operations(translation, error);
+  return result;
+}
+
+/* Envelopes may be nested, as when a container's runtime logs what a logger wrote. Each layer is shorter. */
+static int translate_enclosed(struct translation *translation, struct error *error) {
+  struct bytes contents = {0};
+  int result = envelopes_open(translation, &contents, error);
+  struct translation inner = *translation;
+  inner.begin = inner.counted = inner.line_start = inner.taken = (const char *)contents.data;
+  inner.end = contents.size > 0 ? inner.begin + contents.size : NULL;
+  if (result == 0)
+    result = contents.size > 0 ? translate_log(&inner, error) : translate_operations(translation, error);
+  bytes_free(&contents);
+  return result;
 }
 
 int translate_log(struct translation *translation, struct error *error) {
+  const struct text all = text_make(translation->begin, (size_t)(translation->end - translation->begin));
+  const char *zero = memchr(all.data, '\0', all.size);
+  if (zero)
+    return translation_defect(translation, zero,
+                              "unexpected zero byte, as a crash can leave in place of operations", error);
   if (translation->foreign->records) /* The rest after translate_record_lines() */
     return translate_maps(translation, error);
   bool is_done = false;
@@ -397,16 +506,6 @@ int translate_log(struct translation *translation, struct error *error) {
     result = translate_table(translation, &is_done, error);
   if (is_done)
     return result;
-  struct bytes places = {0};
-  find_places(translation, &places);
-  const size_t count = places.size / sizeof(struct place_in_log);
-  if (count > 0)
-    result =
-        translate_places(translation, (const struct place_in_log *)(const void *)places.data, count, error);
-  else
-    result = translate_maps(translation, error);
-  bytes_free(&places);
-  if (result == 0 && translation->foreign->count == 0 && !read_budget_spent(translation->budget))
-    result = report_no_operations(translation, error);
-  return result;
+  return envelopes_come_first(all, translation->foreign->options) ? translate_enclosed(translation, error)
+                                                                  : translate_operations(translation, error);
 }

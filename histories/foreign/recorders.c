@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "histories/arena.h"
-#include "histories/jscan.h"
 
 #define NUMBER_SIZE 64
 
@@ -58,49 +57,4 @@ void append_logged_time(struct bytes *out, size_t start, struct text logged) {
     return;
   out->size--;
   bytes_append_format(out, ",\"logged_at\":\"%.*s\"}", (int)time.size, time.data);
-}
-
-/* ---- Repairing JSON ---- */
-
-/* Appends the repaired character at `at` inside a string, and returns its end. */
-static const char *sanitise_character(const char *at, const char *end, struct bytes *out) {
-  const unsigned char byte = (unsigned char)*at;
-  size_t length = 1;
-  if (byte == '\\' && (length = jscan_escape_length(at)) == 0) {
-    bytes_append(out, "\\\\", 2);
-    return at + 1;
-  }
-  if (byte >= 0x80 && (length = utf8_length(at, (size_t)(end - at))) == 0) {
-    const char latin[] = {(char)(0xC0 | byte >> 6), (char)(0x80 | (byte & 63))};
-    bytes_append(out, latin, sizeof latin);
-    return at + 1;
-  }
-  if (byte < ' ')
-    bytes_append_format(out, "\\u%04x", byte);
-  else
-    bytes_append(out, at, length);
-  return at + length;
-}
-
-void sanitise_json(struct text line, struct bytes *out) {
-  static const struct {
-    const char *word, *meaning;
-  } numbers[] = {{"NaN", "null"}, {"-Infinity", "\"-Infinity\""}, {"Infinity", "\"Infinity\""}};
-  const char *at = line.data, *end = at + line.size;
-  bool inside = false;
-  while (at < end) {
-    size_t i = 0;
-    while (i < ARRAY_SIZE(numbers) && (inside || (size_t)(end - at) < strlen(numbers[i].word) ||
-                                       memcmp(at, numbers[i].word, strlen(numbers[i].word)) != 0))
-      i++;
-    if (i < ARRAY_SIZE(numbers)) {
-      bytes_append(out, numbers[i].meaning, strlen(numbers[i].meaning));
-      at += strlen(numbers[i].word);
-    } else if (*at == '"' || !inside) {
-      inside ^= *at == '"';
-      bytes_append_u8(out, (uint8_t)*at++);
-    } else {
-      at = sanitise_character(at, end, out);
-    }
-  }
 }

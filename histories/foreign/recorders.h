@@ -1,5 +1,4 @@
-/* recorders.h: converts the values that other tools write where Assay's format has an integer or UTF-8
- * text. */
+/* recorders.h: converts the values that other tools write where Assay's format has an integer. */
 #ifndef ASSAY_HISTORIES_FOREIGN_RECORDERS_H
 #define ASSAY_HISTORIES_FOREIGN_RECORDERS_H
 
@@ -16,10 +15,5 @@ int32_t recorded_node(struct history *history, struct text json);
 /* If `out` ends with an operation's JSON object from `start` on, adds the time in a logger's text as its
  * member "logged_at". */
 void append_logged_time(struct bytes *out, size_t start, struct text logged);
-
-/* Repairs a line of almost-JSON and appends it. Inside strings, invalid UTF-8 is read as Latin-1, control
- * characters are escaped, and a stray backslash is kept literally. Outside strings, NaN becomes null and
- * infinities become strings. */
-void sanitise_json(struct text line, struct bytes *out);
 
 #endif

@@ -59,12 +59,18 @@ static const char *append_cell(struct text cell, struct foreign *foreign) {
   if (literal_append(cell, lines))
     return NULL;
   struct edn edn = edn_make(cell);
-  /* A semicolon would begin an EDN comment. */
-  const bool value = opens(cell) || !memchr(cell.data, ';', cell.size);
-  if (value && foreign_take_edn(foreign, &edn) && edn_peek(&edn) == '\0' && !edn.problem)
+  /* Plain text must be one word as a whole. EDN would drop the blanks and commas around it, and anything like
+   * a comment, so that "a," and "a;b" would equal "a". A set or a tagged value begins with '#'. */
+  const bool is_text = !opens(cell) && *cell.data != '#';
+  if (is_text && (edn_peek(&edn) == '\0' || edn.at != cell.data)) {
+    encode_value_string(lines, cell);
+    return NULL;
+  }
+  if (foreign_take_edn(foreign, &edn) && (is_text ? edn.at == edn.end : edn_peek(&edn) == '\0') &&
+      !edn.problem)
     return NULL;
   lines->size = before;
-  encode_string(lines, cell);
+  encode_value_string(lines, cell);
   return edn.problem ? edn.problem : "unexpected text after the value";
 }
 

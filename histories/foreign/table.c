@@ -1,8 +1,10 @@
 /* table.c: reads a table with one operation per row, separated by commas, semicolons or tabs (RFC 4180).
  * Spreadsheets and Python data frames write such files. */
+#include <ctype.h>
 #include <string.h>
 
 #include "histories/dialect/fields.h"
+#include "histories/foreign/resemblance.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/translation.h"
 #include "histories/lines/lines.h"
@@ -68,6 +70,8 @@ static const char *take_row(const char *at, const char *end, char separator, str
     const bool quoted = at < end && *at == '"';
     if (quoted)
       at = take_quoted(at, end, cells);
+    while (quoted && at < end && *at != separator && strchr(" \t\r", *at))
+      at++;
     at = take_plain(at, end, separator, &cells->bytes);
     if (cells->count < MOST_CELLS) {
       cells->quoted[cells->count] = quoted;
@@ -79,10 +83,15 @@ static const char *take_row(const char *at, const char *end, char separator, str
   return at;
 }
 
-/* Returns a cell, or an empty text if it is an unquoted marker for a missing value. */
+/* Returns a cell, or an empty text if it is an unquoted marker for a missing value. Blanks between its quotes
+ * belong to its value. */
 static struct text known_cell_at(const struct cells *cells, int number) {
   const struct text cell = cell_at(cells, number);
-  return cell.size > 0 && !cells->quoted[number] && is_missing(cell) ? text_make("", 0) : cell;
+  if (number >= 0 && (size_t)number < cells->count && cells->quoted[number]) {
+    const size_t begin = number > 0 ? cells->ends[number - 1] : 0;
+    return text_make((const char *)cells->bytes.data + begin, cells->ends[number] - begin);
+  }
+  return cell.size > 0 && is_missing(cell) ? text_make("", 0) : cell;
 }
 
 /* Returns true if the row is a header, or an operation in the fixed column order of history.txt. Sets the
@@ -163,6 +172,22 @@ static const char *find_table(const struct translation *translation, struct cell
   return NULL;
 }
 
+/* Returns true if a line number, a time or the plus of a diff precedes the name of the first column, as in
+ * "12:key". It would be a part of each first cell too. */
+static bool has_prefix(const struct cells *head) {
+  const struct text first = cell_at(head, 0);
+  size_t name = first.size;
+  while (name > 0 && isalpha((unsigned char)first.data[name - 1]))
+    name--;
+  if (name == 0 || !strchr(" \t:|+", first.data[name - 1]))
+    return false;
+  bool is_prefix = *first.data == '+';
+  for (size_t i = 0; i < name; i++)
+    is_prefix |= isdigit((unsigned char)first.data[i]) != 0;
+  const enum field_role role = field_role_guessed(text_make(first.data + name, first.size - name));
+  return is_prefix && role != FIELD_OTHER && role != FIELD_IGNORED;
+}
+
 int translate_table(struct translation *translation, bool *is_table, struct error *error) {
   struct cells cells = {0};
   struct table_layout table = {0};
@@ -170,6 +195,8 @@ int translate_table(struct translation *translation, bool *is_table, struct erro
   size_t fewest = cells.count; /* The smallest number of cells in a row so far */
   int result = 0;
   *is_table = at != NULL;
+  if (at && has_prefix(&table.head))
+    result = translation_defect(translation, at, PREFIXED_LINES, error);
   for (const char *next;
        result == 0 && at && at < translation->end && !read_budget_spent(translation->budget); at = next) {
     next = take_row(at, translation->end, table.separator, &cells);

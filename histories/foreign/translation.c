@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "histories/foreign/resemblance.h"
 #include "histories/foreign/rows.h"
 
 struct text_place translation_place(struct translation *translation, const char *at) {
@@ -70,7 +71,10 @@ void translation_note_text(struct translation *translation, const char *from, co
 
 int translation_defect(struct translation *translation, const char *at, const char *problem,
                        struct error *error) {
-  return foreign_defect(translation->name, translation_place(translation, at), error, "%s", problem);
+  const struct text_place place = translation_place(translation, at);
+  const char *end = memchr(at, '\n', (size_t)(translation->end - at)) ?: translation->end;
+  const struct text line = text_make(translation->line_start, (size_t)(end - translation->line_start));
+  return foreign_defect(translation->name, place, error, "%s%s", problem, conversion_advice(line));
 }
 
 #define NAME_SIZE_MAX 64

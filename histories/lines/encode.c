@@ -40,7 +40,7 @@ static size_t escape_byte(char *at, unsigned char byte) {
 }
 
 /* Escapes special characters and replaces invalid UTF-8 in a single pass. */
-void encode_string(struct bytes *out, struct text text) {
+static inline void put_string(struct bytes *out, struct text text, bool keeps_bytes) {
   char *start = put_room(out, (size_t)text.size * WORST_ESCAPE + 2), *to = start;
   const char *at = text.data, *end = at + text.size;
   *to++ = '"';
@@ -49,7 +49,7 @@ void encode_string(struct bytes *out, struct text text) {
     if (byte < 0x20 || byte == '"' || byte == '\\') {
       to += escape_byte(to, byte);
       at++;
-    } else if (byte < 0x80) {
+    } else if (byte < 0x80 || keeps_bytes) {
       *to++ = *at++;
     } else {
       size_t length = utf8_length(at, (size_t)(end - at));
@@ -60,6 +60,14 @@ void encode_string(struct bytes *out, struct text text) {
   }
   *to++ = '"';
   out->size += (size_t)(to - start);
+}
+
+void encode_string(struct bytes *out, struct text text) {
+  put_string(out, text, false);
+}
+
+void encode_value_string(struct bytes *out, struct text text) {
+  put_string(out, text, true);
 }
 
 static void put_boolean(struct bytes *out, bool value) {

@@ -36,6 +36,8 @@ int encode_json(struct bytes *out, const char *value, const char *what, struct e
 
 /* Appends a JSON string. Invalid UTF-8 becomes U+FFFD, so the output is always valid JSON. */
 void encode_string(struct bytes *out, struct text text);
+/* Keeps invalid UTF-8 for the parser to refuse, because a replacement would make different values equal. */
+void encode_value_string(struct bytes *out, struct text text);
 void encode_unsigned(struct bytes *out, uint64_t value);
 
 #endif

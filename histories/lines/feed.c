@@ -4,6 +4,7 @@
 
 #include "histories/arena.h"
 #include "histories/dialect/errors.h"
+#include "histories/foreign/resemblance.h"
 #include "histories/lines/parser.h"
 
 static bool contains(const struct line_text *line, const char *word) {
@@ -15,6 +16,9 @@ static bool is_text(const struct parser *parser, const struct line_text *line) {
   const struct name_map *members = &parser->dialect.members;
   if (parser->places || parser->history->header.data ||
       (parser->subject != SUBJECT_CALLS && parser->skipped_count == 0))
+    return false;
+  /* A crash can leave zeros in place of operations. */
+  if (memchr(line->data, '\0', line->size) || resembles_operation(text_make(line->data, line->size), members))
     return false;
   return !contains(line, "\"process\"") && !contains(line, "\"type\"") && !contains(line, "\"f\"") &&
          (members->count == 0 || !contains(line, "\":"));
@@ -65,6 +69,11 @@ static bool skip(struct parser *parser, const struct line_text *line) {
       fields_read(&parser->fields, text_make(line->data, line->size), &(struct name_map){0}, NAMES_OF_LINES);
   if (is_object ? parser->history->conventions.is_of_run || !is_remark(parser) : !is_text(parser, line))
     return false;
+  if (is_object && !fields_are_operation(&parser->fields) &&
+      fields_hold_operation(&parser->fields, &parser->dialect.members)) {
+    *parser->error = (struct error){0};
+    return parser_defect(parser, ENCLOSED_OPERATION);
+  }
   if (parser->skipped_count++ == 0)
     parser->skipped_line = parser_file_line(parser);
   /* If the file turns out to have no operation, the error should be about a line that looks like one. */
@@ -78,9 +87,8 @@ static bool skip(struct parser *parser, const struct line_text *line) {
 /* Fails for a line that may be a damaged operation. */
 static bool take_or_skip(struct parser *parser, struct line_text line) {
   const struct dialect *dialect = &parser->dialect;
-  struct text object = text_make(line.data, line.size);
   if (dialect->members.count + dialect->functions.count > 0 &&
-      fields_read_repaired(&parser->fields, &object, &dialect->members, NAMES_OF_LINES)) {
+      fields_read(&parser->fields, text_make(line.data, line.size), &dialect->members, NAMES_OF_LINES)) {
     const struct field *time = fields_find(&parser->fields, FIELD_TIME);
     parser->renamed_unit = time ? time->name.unit : UNIT_NONE;
     parser->times.member = time ? time->path.data : parser->times.member;

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "histories/foreign/encoding.h"
 #include "histories/lines/scan.h"
 
 #define READ_SIZE ((size_t)256 << 10)
@@ -124,6 +123,25 @@ int lines_look_at_all(struct line_source *source, struct error *error) {
   return result;
 }
 
+int lines_take_carriage_returns(struct line_source *source, struct error *error) {
+  const struct text beginning = lines_beginning(source);
+  if (beginning.size == 0 || memchr(beginning.data, '\n', beginning.size) ||
+      !memchr(beginning.data, '\r', beginning.size - 1))
+    return 0;
+  const int result = lines_look_at_all(source, error);
+  if (result != 0)
+    return result;
+  if (!source->file) {
+    bytes_append(&source->buffer, source->at, source->left);
+    source->at = (const char *)source->buffer.data;
+  }
+  char *text = (char *)source->buffer.data + (source->at - (const char *)source->buffer.data);
+  for (size_t i = 0; i < source->left; i++)
+    if (text[i] == '\r' && (i + 1 == source->left || text[i + 1] != '\n'))
+      text[i] = '\n';
+  return 0;
+}
+
 struct text lines_beginning(const struct line_source *source) {
   return text_make(source->at, source->left < READ_SIZE ? source->left : READ_SIZE);
 }
@@ -133,7 +151,7 @@ static int unfinished_line(struct line_source *source, struct line_text *line) {
   const size_t size = source->left;
   if (size == 0)
     return 0;
-  if (!source->file)
+  if (source->buffer.size == 0)
     bytes_append(&source->buffer, source->at, size);
   assert(source->buffer.size == size ||
          source->at + size == (char *)source->buffer.data + source->buffer.size);

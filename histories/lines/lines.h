@@ -35,6 +35,9 @@ int lines_open(struct line_source *source, const char *path, struct read_budget 
  * mark. lines_look_at_all() reads the whole rest of the file. */
 int lines_look(struct line_source *source, struct error *error);
 int lines_look_at_all(struct line_source *source, struct error *error);
+/* If the lines of the beginning end with a carriage return alone, as Excel for the Mac writes CSV, reads the
+ * whole file and makes those newlines. */
+int lines_take_carriage_returns(struct line_source *source, struct error *error);
 /* Drops `size` bytes of the data that was read ahead, and reads more. Returns 1 if lines_beginning() then has
  * its full size, 0 if it has the whole rest, or a negative error code. */
 int lines_advance(struct line_source *source, size_t size, struct error *error);

@@ -426,29 +426,6 @@ static void read_tail(struct jscan *json, struct parsed_line *line) {
   line->commit = tail.commit;
 }
 
-/* Repairs a line that is not quite JSON and parses it again. Returns false if that does not help. */
-static bool take_sanitised(struct parser *parser, const struct line_text *text) {
-  const enum history_subject subject = parser->places ? SUBJECT_CALLS : parser->subject;
-  if (parser->error->code || parser->is_sanitised || subject == SUBJECT_FILE_SYSTEM)
-    return false;
-  const struct jscan before = parser->decoder.json;
-  struct bytes sanitised = {0};
-  sanitise_json(text_make(text->data, text->size), &sanitised);
-  const bool changed = sanitised.size != text->size;
-  bytes_append_u8(&sanitised, 0);
-  const struct line_text again = {.data = (const char *)sanitised.data, .size = sanitised.size - 1};
-  parser->is_sanitised = true;
-  bool taken = changed && parser_take(parser, &again);
-  parser->is_sanitised = false;
-  if (subject == SUBJECT_UNDECIDED && (!taken || parser->subject != SUBJECT_CALLS)) {
-    taken = false;
-    *parser->error = (struct error){0};
-    parser->decoder.json = before;
-  }
-  bytes_free(&sanitised);
-  return taken;
-}
-
 bool is_line_member(const struct jscan_string *key) {
   char room[64];
   const struct text name = jscan_resolve(key, room, sizeof room);
@@ -498,7 +475,7 @@ bool line_take(struct parser *parser, const struct line_text *text, struct parse
     json->member = (struct text){0};
   line->has_unknown_members = members.has_unknown;
   if (!jscan_end(json) || !finish_line(parser, line))
-    return (!line->is_of_record && take_sanitised(parser, text)) || parser_defect_of_json(parser);
+    return parser_defect_of_json(parser);
   if (parser->subject == SUBJECT_CALLS && !line->nemesis)
     take_census(parser, text, line, &members);
   return true;

@@ -36,9 +36,9 @@ struct parser {
   uint64_t skipped_count, skipped_line; /* The number of lines that are not operations, and the first one */
   struct error skipped_error;           /* Why one of them is not an operation */
   bool has_skipped_invocation;
-  bool torn;         /* True if the last line was incomplete and was dropped */
-  bool is_timeless;  /* True once a line had no integer "time" */
-  bool is_sanitised; /* True while parsing a repaired copy of a malformed line (recorders.h) */
+  bool torn;        /* True if the last line was incomplete and was dropped */
+  bool is_timeless; /* True once a line had no integer "time" */
+
   struct decoder decoder;
   struct history *history;
   struct arguments arguments; /* Arguments of the current line, if it is an invocation */

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "histories/foreign/resemblance.h"
 #include "histories/lines/parser.h"
 
 bool parser_defect(struct parser *parser, const char *format, ...) {
@@ -27,15 +28,18 @@ bool parser_defect_of_json(struct parser *parser) {
     return false;
   const ptrdiff_t column = json->at - json->begin + 1;
   const int key_size = json->member.size > 40 ? 40 : (int)json->member.size;
+  const struct text line = text_make(json->begin, (size_t)(json->end - json->begin));
+  const char *advice = jscan_is_valid(line.data, line.size) ? "" : conversion_advice(line);
+  if (!*advice)
+    advice = parser->places ? "; see docs/reference/history-formats.md for the format of an operation"
+                            : "; see histories/README.md for the line format";
   if (parser->places)
-    return parser_defect(
-        parser, "in \"%.*s\": %s; see docs/reference/history-formats.md for the format of an operation",
-        key_size, json->member.data ? json->member.data : "", json->problem);
+    return parser_defect(parser, "in \"%.*s\": %s%s", key_size, json->member.data ? json->member.data : "",
+                         json->problem, advice);
   if (json->member.data)
-    return parser_defect(parser, "column %td, in \"%.*s\": %s; see histories/README.md for the line format",
-                         column, key_size, json->member.data, json->problem);
-  return parser_defect(parser, "column %td: %s; see histories/README.md for the line format", column,
-                       json->problem);
+    return parser_defect(parser, "column %td, in \"%.*s\": %s%s", column, key_size, json->member.data,
+                         json->problem, advice);
+  return parser_defect(parser, "column %td: %s%s", column, json->problem, advice);
 }
 
 bool parser_is_ours(const struct history *history) {

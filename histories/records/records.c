@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "histories/dialect/errors.h"
+#include "histories/foreign/resemblance.h"
 #include "histories/records/interval.h"
 #include "histories/transaction.h"
 
@@ -491,10 +492,14 @@ void records_add(struct record_reader *reader, struct text line, struct text_pla
   if (reader->error->code != 0)
     return;
   reader->place = place;
-  if (!fields_read_repaired(fields, &line, &reader->options->dialect.members, NAMES_OF_RECORDS))
-    foreign_defect(reader->name, place, reader->error, "the record is not valid JSON");
+  const struct name_map *renames = &reader->options->dialect.members;
+  if (!fields_read(fields, line, renames, NAMES_OF_RECORDS))
+    foreign_defect(reader->name, place, reader->error, "the record is not valid JSON%s",
+                   conversion_advice(line));
   else if (fields_may_be_record(fields))
     add_record(reader);
+  else if (!fields_are_operation(fields) && fields_hold_operation(fields, renames))
+    foreign_defect(reader->name, place, reader->error, ENCLOSED_OPERATION);
   else if (reader->parser->history->header.data ||
            !memmem(line.data, line.size, "\"history\"", strlen("\"history\"")))
     interval_add_other(reader->parser, text_of("{}"), place);

@@ -1,7 +1,6 @@
 /* Tests that one history reads the same in every form in which Jepsen, spreadsheets, editors and users write
  * it. */
 #include <criterion/criterion.h>
-#include <iconv.h>
 
 #include "base/random.h"
 #include "histories/test/parsed.h"
@@ -170,47 +169,20 @@ static const struct {
     {"semicolons below a title", write_semicolons},
 };
 
-/* ---- Encodings ---- */
+/* ---- Ways to save a text ---- */
 
 static const struct {
-  const char *name, *mark;
-  size_t mark_size;
-  bool carriage_returns; /* Write CR before each newline or, if `name` is NULL, instead of it */
-} encodings[] = {
-    {"UTF-8", "", 0, false},
-    {"UTF-8", "\xEF\xBB\xBF", 3, true},
-    {"UTF-16LE", "\xFF\xFE", 2, true},
-    {"UTF-16LE", "", 0, false},
-    {"UTF-16BE", "\xFE\xFF", 2, false},
-    {"UTF-16BE", "", 0, false},
-    {"ISO-8859-1", "", 0, true},
-    {NULL, "", 0, true},
-};
+  const char *mark, *line_end;
+} savings[] = {{"", "\n"}, {"\xEF\xBB\xBF", "\r\n"}, {"", "\r"}};
 
-/* Encodes a text with the C library's iconv, which serves as the oracle. */
-static struct bytes encode(const struct bytes *text, size_t encoding) {
-  struct bytes lines = {0}, out = {0};
-  const char *name = encodings[encoding].name;
-  for (size_t i = 0; i < text->size; i++) {
-    const bool newline = text->data[i] == '\n';
-    if (newline && encodings[encoding].carriage_returns && (i == 0 || text->data[i - 1] != '\r'))
-      bytes_append_u8(&lines, '\r');
-    if ((name || !newline) && (name || text->data[i] != '\r'))
-      bytes_append_u8(&lines, text->data[i]);
-    else if (newline && i > 0 && text->data[i - 1] == '\r')
-      bytes_append_u8(&lines, '\r');
-  }
-  if (!name)
-    return lines;
-  bytes_append(&out, encodings[encoding].mark, encodings[encoding].mark_size);
-  iconv_t converter = iconv_open(name, "UTF-8");
-  cr_assert(converter != (iconv_t)-1, "%s", name);
-  char *from = (char *)lines.data, *to = (char *)bytes_reserve(&out, 2 * lines.size);
-  size_t from_left = lines.size, to_left = 2 * lines.size;
-  cr_assert_eq(iconv(converter, &from, &from_left, &to, &to_left), 0);
-  out.size += 2 * lines.size - to_left;
-  iconv_close(converter);
-  bytes_free(&lines);
+static struct bytes save(const struct bytes *text, size_t saving) {
+  struct bytes out = {0};
+  bytes_append(&out, savings[saving].mark, strlen(savings[saving].mark));
+  for (size_t i = 0; i < text->size; i++)
+    if (text->data[i] == '\n')
+      bytes_append(&out, savings[saving].line_end, strlen(savings[saving].line_end));
+    else if (text->data[i] != '\r')
+      bytes_append_u8(&out, text->data[i]);
   return out;
 }
 
@@ -238,7 +210,7 @@ static void assert_same(const char *name, const struct history *expected, const 
   }
 }
 
-Test(forms, every_form_in_every_encoding_is_the_same_history) {
+Test(forms, every_form_with_any_line_ends_is_the_same_history) {
   for (uint64_t seed = 0; seed < 20; seed++) {
     struct forms_event events[EVENTS];
     const size_t count = random_events(seed, events);
@@ -248,14 +220,14 @@ Test(forms, every_form_in_every_encoding_is_the_same_history) {
     for (size_t form = 0; form < ARRAY_SIZE(forms); form++) {
       struct bytes text = {0};
       forms[form].write(&text, events, count);
-      for (size_t encoding = 0; encoding < ARRAY_SIZE(encodings); encoding++) {
+      for (size_t saving = 0; saving < ARRAY_SIZE(savings); saving++) {
         char name[80];
-        snprintf(name, sizeof name, "%s in %zu, seed %d", forms[form].name, encoding, (int)seed);
-        struct bytes encoded = encode(&text, encoding);
-        struct history *history = read(&encoded);
+        snprintf(name, sizeof name, "%s in %zu, seed %d", forms[form].name, saving, (int)seed);
+        struct bytes saved = save(&text, saving);
+        struct history *history = read(&saved);
         assert_same(name, expected, history);
         history_free(history);
-        bytes_free(&encoded);
+        bytes_free(&saved);
       }
       bytes_free(&text);
     }

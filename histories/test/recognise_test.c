@@ -1,4 +1,4 @@
-/* Tests that a file which is not a history is refused with a message that names its type. */
+/* Tests that a file which is not a history is refused with a message that names the cause. */
 #include "histories/test/parsed.h"
 
 #define BYTES(literal) literal, sizeof(literal) - 1
@@ -8,22 +8,13 @@ static const struct {
   size_t size;
   const char *message;
 } non_histories[] = {
-    {BYTES("\xFD\x37zXZ\0\0"), "xz -d"},
-    {BYTES("BZh91AY&SY"), "bzip2 -d"},
-    {BYTES("\x04\x22\x4D\x18\x64\x40"), "lz4 -d"},
-    {BYTES("\x02\x21\x4C\x18\x64\x40"), "lz4 -d"},
-    {BYTES("\x78\x9C\xAB\x56"), "zlib compressed"},
-    {BYTES("7z\xBC\xAF\x27\x1C\0"), "7z x"},
-    {BYTES("PK\3\4\x14\0\0\0history.txt"), "unzip"},
-    {BYTES("PK\3\4\x14\0\0\0[Content_Types].xml"), "spreadsheet"},
-    {BYTES("PK\3\4\x14\0\0\0mimetypeapplication/vnd.oasis.opendocument.spreadsheet"), "spreadsheet"},
-    {BYTES("%PDF-1.7\n"), "PDF"},
-    {BYTES("\x89PNG\r\n\x1A\n\0"), "an image"},
-    {BYTES("\x7F\x45LF\2\1\1\0"), "a program"},
-    {BYTES("404: Not Found"), "error page"},
-    {BYTES("\n<!DOCTYPE html>\n<html lang=\"en\">"), "a web page"},
-    {BYTES("\0\0\0\0\0\0\0\0"), "a file of zeros"},
-    {BYTES("\x93NUMPY\1\0v\0{'descr': '<i8'}"), "it contains no operation"},
+    {BYTES("\xFD\x37zXZ\0\0\x04"), "unpack an archive"},
+    {BYTES("PK\3\4\x14\0\0\0history.txt"), "unpack an archive"},
+    {BYTES("\xFF\xFE{\0\"\0p\0"), "iconv -f UTF-16"},
+    {BYTES("\0{\0\"\0p"), "iconv -f UTF-16"},
+    {BYTES("404: Not Found"), "it contains no operation"},
+    {BYTES("\n<!DOCTYPE html>\n<html lang=\"en\">"), "it contains no operation"},
+    {BYTES("\0\0\0\0\0\0\0\0"), "zero bytes"},
     {BYTES("x"), "it contains no operation"},
     {BYTES("{"), "it contains no operation"},
     {BYTES("# Read me\n\nThis is {a} project, see [there](x).\n"), "it contains no operation"},
@@ -39,7 +30,7 @@ static const struct {
     {BYTES("{\n  \"name\": \"x\"\n}\n"), "it contains no operation"},
 };
 
-Test(recognise, other_files_are_refused_with_their_type) {
+Test(recognise, other_files_are_refused_with_the_cause) {
   for (size_t i = 0; i < ARRAY_SIZE(non_histories); i++)
     assert_refused_as(non_histories[i].data, non_histories[i].size, non_histories[i].message);
 }

@@ -29,7 +29,6 @@ Test(recorders, unusual_times_are_tolerated) {
       {"null", "null", "null", "null"},
       {"-1.5", "1e300", "3", "99999999999999999999999"},
       {"7", "null", "7.5", "[1,{}]"},
-      {"NaN", "-Infinity", "1", "2"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(times); i++)
     for (int array = 0; array < 2; array++) {
@@ -92,30 +91,35 @@ Test(recorders, words_in_capitals) {
   history_free(history);
 }
 
-/* Each case has an `error` as written and as stored. */
-Test(recorders, malformed_json_strings_are_repaired) {
+/* A repair would make each value equal to another one. */
+Test(recorders, malformed_values_are_refused_with_their_cause) {
   static const struct {
-    const char *written, *kept;
-  } errors[] = {
-      {"\"Zeit\xFC"
-       "berschreitung\"",
-       "\"Zeit\u00FC"
-       "berschreitung\""},
-      {"\"\xE4\xB8\xAD\xE4\"", "\"\u4E2D\u00E4\""},
-      {"\"\\udce9\\x41\\n\"", "\"\\\\udce9\\\\x41\\n\""},
-      {"\"a\tb\"", "\"a\\u0009b\""},
-      {"[NaN,\"NaN\",-Infinity]", "[null,\"NaN\",\"-Infinity\"]"},
+    const char *text, *advice;
+  } cases[] = {
+      {"{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":\"caf\xE9\"}\n", "iconv"},
+      {"{\"thread\":0,\"op\":\"write\",\"arg\":\"caf\xE9\",\"start\":1,\"end\":2}\n", "iconv"},
+      {"{:process 0, :type :invoke, :f :write, :value \"caf\xE9\"}\n", "iconv"},
+      {"{:process 0, :type :invoke, :f :write, :value :caf\xE9}\n", "iconv"},
+      {"process,type,f,value\n0,invoke,write,un caf\xE9\n", "iconv"},
+      {"{:process 0, :type :invoke, :f :write, :value [1\u00A02]}\n", "no-break spaces"},
+      {"{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":NaN}\n", "jq -c"},
+      {"{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":\"\\x41\"}\n", "malformed escape"},
   };
-  for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
-    char text[300], words[100], expected[100];
-    snprintf(text, sizeof text,
-             "{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n"
-             "{\"process\":0,\"type\":\"info\",\"f\":\"read\",\"error\":%s,\"exception\":%s}\n",
-             errors[i].written, errors[i].written);
-    struct history *history = parsed(text);
-    operation_print(&history->operations[0], words, sizeof words);
-    snprintf(expected, sizeof expected, "read -> unknown %s", errors[i].kept);
-    cr_assert_str_eq(words, expected);
-    history_free(history);
-  }
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+    assert_refused_as(cases[i].text, strlen(cases[i].text), cases[i].advice);
+}
+
+Test(recorders, other_lines_of_a_log_may_have_any_encoding) {
+  struct history *history = parsed("Zeit\xFC"
+                                   "berschreitung\n0\t:invoke\t:read\tnil\n");
+  cr_assert_eq(history->count, 1);
+  history_free(history);
+}
+
+Test(recorders, a_record_may_return_at_infinity) {
+  struct history *history =
+      parsed("{\"thread\":0,\"op\":\"write\",\"arg\":1,\"start\":1,\"end\":2}\n"
+             "{\"thread\":1,\"op\":\"write\",\"arg\":2,\"start\":3,\"end\": Infinity}\n");
+  cr_assert(history->count == 2 && history->operations[1].outcome == OUTCOME_INFO);
+  history_free(history);
 }

@@ -1,0 +1,205 @@
+#include "histories/foreign/resemblance.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "base/printable.h"
+#include "histories/records/records.h"
+
+#define TYPES " invoke ok fail info "
+#define OWN_NAMES " process client type f "
+
+/* ---- Words ---- */
+
+static bool is_in_word(char byte) {
+  return isalnum((unsigned char)byte) || byte == '_' || byte == '-';
+}
+
+static struct text word_at(const char *at, const char *end) {
+  const char *after = at;
+  while (after < end && is_in_word(*after))
+    after++;
+  return text_make(at, (size_t)(after - at));
+}
+
+/* Skips one quote, escape, HTML entity or terminal colour. Returns `at` if there is none. */
+static const char *skip_mark(const char *at, const char *end) {
+  if (*at == '"' || *at == '\'' || (unsigned char)*at >= 0x80)
+    return at + 1;
+  if (*at == '\\')
+    return at + 1 < end && isalpha((unsigned char)at[1]) ? at + 2 : at + 1;
+  if (*at != '&' && *at != '\x1B')
+    return at;
+  const size_t longest = 12, left = (size_t)(end - at);
+  const char *last = memchr(at, *at == '&' ? ';' : 'm', left < longest ? left : longest);
+  return last ? last + 1 : at;
+}
+
+/* Skips marks and blanks. */
+static const char *skip_marks(const char *at, const char *end) {
+  while (at < end) {
+    const char *next = isblank((unsigned char)*at) ? at + 1 : skip_mark(at, end);
+    if (next == at)
+      break;
+    at = next;
+  }
+  return at;
+}
+
+/* Returns the first word from `at` on, or an empty text at `end`. */
+static struct text next_word(const char *at, const char *end) {
+  while ((at = skip_marks(at, end)) < end && !is_in_word(*at))
+    at++;
+  return word_at(at, end);
+}
+
+static const char *end_of(struct text text) {
+  return text.data + text.size;
+}
+
+/* ---- Text ---- */
+
+bool resembles_columns(struct text text) {
+  const char *end = end_of(text);
+  struct text previous = text_make(text.data, 0);
+  for (const char *at = text.data; (at = memchr(at, ':', (size_t)(end - at))) != NULL;) {
+    const struct text type = word_at(++at, end);
+    const char *next = skip_marks(end_of(type), end);
+    /* A map has the same words in a row: {:type :ok :f :read} */
+    const bool is_value = has_word(" type ", previous);
+    previous = type;
+    if (next == end || *next != ':' || is_value || !has_word(TYPES, type))
+      continue;
+    /* Only an invocation can introduce a function of the user's own model. */
+    const struct text f = word_at(next + 1, end);
+    if (function_named(f) != FUNCTION_OTHER || (has_word(" invoke ", type) && !has_word(TYPES, f)))
+      return true;
+  }
+  return false;
+}
+
+/* Returns where the value begins if the word is written as the name of a member, and NULL otherwise. Prose
+ * and `name=value` do not count, because programs often describe their operations in that way too. */
+static const char *value_of_name(struct text word, struct text text) {
+  const char *end = end_of(text), *colon = skip_marks(end_of(word), end);
+  const bool is_quoted = end_of(word) < end && skip_mark(end_of(word), end) > end_of(word);
+  if (is_quoted && colon < end && *colon == ':')
+    return skip_marks(colon + 1, end);
+  return word.data > text.data && word.data[-1] == ':' ? colon : NULL;
+}
+
+static bool has_type_or_function(struct text text) {
+  for (struct text word = next_word(text.data, end_of(text)); word.size > 0;
+       word = next_word(end_of(word), end_of(text)))
+    if (has_word(TYPES, word) || function_named(word) != FUNCTION_OTHER)
+      return true;
+  return false;
+}
+
+bool resembles_operation(struct text text, const struct name_map *renames) {
+  const unsigned telling = 1u << FIELD_PROCESS | 1u << FIELD_TYPE | 1u << FIELD_F | 1u << FIELD_CALL |
+                           1u << FIELD_RETURN | 1u << FIELD_DURATION;
+  const char *end = end_of(text);
+  unsigned certain = 0, all = 0; /* Bit sets of roles */
+  bool has_value = false;
+  if (!memchr(text.data, ':', text.size))
+    return false;
+  for (struct text word = next_word(text.data, end); word.size > 0; word = next_word(end_of(word), end)) {
+    const char *value = value_of_name(word, text);
+    if (!value || isdigit((unsigned char)*word.data))
+      continue;
+    if (text_equal(word, text_of("history")) && value < end && isdigit((unsigned char)*value))
+      return true;
+    const enum field_role given = field_role_named(name_map_find(renames, word));
+    const enum field_role role = given ?: field_role_guessed(word);
+    all |= 1u << role & telling;
+    has_value |= role == FIELD_VALUE;
+    if (given != FIELD_OTHER || has_word(OWN_NAMES, word))
+      certain |= 1u << role & telling;
+    /* Two guessed names are too few: any web server logs a "method" and a "status". */
+    const bool has_own_names =
+        __builtin_popcount(certain) >= 2 && (has_value || (certain & 1u << FIELD_PROCESS));
+    if (has_own_names || __builtin_popcount(all) >= 3)
+      return (all & 1u << FIELD_CALL) || has_type_or_function(text);
+  }
+  return resembles_columns(text);
+}
+
+/* ---- Objects ---- */
+
+bool fields_are_header(const struct fields *fields) {
+  for (size_t i = 0; i < fields->count; i++)
+    if (text_equal(fields->all[i].path, text_of("history")))
+      return !strchr("[{", *fields->all[i].json.data);
+  return false;
+}
+
+bool fields_may_be_operation(const struct fields *fields) {
+  int own = 0;
+  bool has_type = false, has_function = false;
+  for (size_t i = 0; i < fields->count; i++) {
+    const struct field *field = &fields->all[i];
+    if (text_begins(field->path, text_of("Input")))
+      return true;
+    own += field->is_renamed ? field->role <= FIELD_F : has_word(OWN_NAMES, field->path);
+    has_type |= has_word(TYPES, without_quotes(field->json));
+    has_function |= function_named(without_quotes(field->json)) != FUNCTION_OTHER;
+  }
+  const bool has_time = fields_get(fields, FIELD_CALL).data || fields_get(fields, FIELD_RETURN).data;
+  return (own >= 2 && (has_function || fields_get(fields, FIELD_PROCESS).data)) ||
+         (has_function && (has_type || has_time)) || (has_time && fields_get(fields, FIELD_F).data) ||
+         fields_are_record(fields);
+}
+
+bool fields_are_operation(const struct fields *fields) {
+  if (is_nemesis(without_quotes(fields_get(fields, FIELD_PROCESS))) || fields_are_record(fields))
+    return true;
+  /* A logger may call its level "type" or "status" and name its process, but it has no function. */
+  for (size_t i = 0; i < fields->count; i++) {
+    const struct text type = without_quotes(fields->all[i].json);
+    if (fields->all[i].role == FIELD_TYPE && has_word(TYPES, type))
+      return fields_find(fields, FIELD_F) ||
+             (fields_find(fields, FIELD_PROCESS) && !has_word(" info ", type));
+  }
+  return false;
+}
+
+bool fields_hold_operation(const struct fields *fields, const struct name_map *renames) {
+  for (size_t i = 0; i < fields->count; i++)
+    if (resembles_operation(fields->all[i].json, renames))
+      return true;
+  return false;
+}
+
+/* ---- Advice ---- */
+
+static bool is_utf8_text(struct text text) {
+  for (size_t at = 0, length; at < text.size; at += length) {
+    length = text.data[at] == '\0' ? 0 : utf8_length(text.data + at, text.size - at);
+    if (length == 0)
+      return false;
+  }
+  return true;
+}
+
+const char *conversion_advice(struct text line) {
+  static const struct {
+    const char *sign, *advice;
+  } causes[] = {
+      {"\x1B[", "; it has terminal colours, which sed 's/\\x1b\\[[0-9;]*m//g' removes"},
+      {"&quot;", "; it has HTML entities, which sed 's/&quot;/\"/g' converts"},
+      {"\u201D:", "; it has typographic quotes, which sed 's/\u201C/\"/g; s/\u201D/\"/g' converts"},
+      {"\"\":", "; it is quoted as a cell of CSV, which sed 's/^\"//; s/\",*$//; s/\"\"/\"/g' undoes"},
+      {"':", "; it has a Python dictionary, so write it with json.dumps()"},
+      {"\u00A0", "; it has no-break spaces, which sed 's/\\xc2\\xa0/ /g' converts"},
+      {"NaN", "; JSON has no NaN, which jq -c . converts to null"},
+      {"Infinity", "; JSON has no Infinity, which jq -c . converts to a number"},
+  };
+  if (!is_utf8_text(line))
+    return "; this is not UTF-8 text, and the command file shows what it is: unpack an archive, or convert text "
+           "with iconv -f UTF-16 -t UTF-8 (or -f LATIN1)";
+  for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
+    if (memmem(line.data, line.size, causes[i].sign, strlen(causes[i].sign)))
+      return causes[i].advice;
+  return "";
+}
