@@ -1,5 +1,6 @@
 #include "base/codes.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +8,7 @@
 
 const struct warning_kind warning_kinds[] = {
     /* Histories */
-    [WARNING_TORN_END] = {"torn-end", LINE_UNCHECKED},
+    [WARNING_TORN_END] = {"torn-end", LINE_GAP},
     [WARNING_SKIPPED_LINES] = {"skipped-lines", LINE_NOTE},
     [WARNING_MISSING_VALUE] = {"missing-value", LINE_UNCHECKED},
     [WARNING_UNUSED_MEMBER] = {"unused-member", LINE_NOTE},
@@ -17,27 +18,25 @@ const struct warning_kind warning_kinds[] = {
     [WARNING_LOSSY_EXPORT] = {"lossy-export", LINE_UNCHECKED},
     [WARNING_DOUBTFUL_ORDER] = {"doubtful-order", LINE_UNCHECKED},
     [WARNING_OVERLAPPING_PROCESS] = {"overlapping-process", LINE_NOTE},
-    [WARNING_ASSUMED_UNIT] = {"assumed-unit", LINE_UNCHECKED},
-    [WARNING_COARSE_TIMES] = {"coarse-times", LINE_UNCHECKED},
+    [WARNING_COARSE_TIMES] = {"coarse-times", LINE_GAP},
     [WARNING_NO_REAL_TIME] = {"no-real-time", LINE_UNCHECKED},
     [WARNING_NO_SESSIONS] = {"no-sessions", LINE_UNCHECKED},
     [WARNING_UNCHECKED_ERRORS] = {"unchecked-errors", LINE_NOTE},
     [WARNING_UNCHECKED_RESULTS] = {"unchecked-results", LINE_UNCHECKED},
     [WARNING_PARTIAL_CHECK] = {"partial-check", LINE_UNCHECKED},
-    [WARNING_UNTESTED_LEVEL] = {"untested-level", LINE_UNCHECKED},
+    [WARNING_UNTESTED_LEVEL] = {"untested-level", LINE_GAP},
     [WARNING_OMITTED_RENAMES] = {"omitted-renames", LINE_UNCHECKED},
     [WARNING_TOLERATED_READ] = {"tolerated-read", LINE_NOTE},
-    [WARNING_IMPOSSIBLE_READ] = {"impossible-read", LINE_UNCHECKED},
-    [WARNING_NOTHING_OBSERVED] = {"nothing-observed", LINE_UNCHECKED},
-    [WARNING_FEW_RESULTS] = {"few-results", LINE_UNCHECKED},
-    [WARNING_FAILING_FUNCTION] = {"failing-function", LINE_UNCHECKED},
-    [WARNING_STOPPED_FUNCTION] = {"stopped-function", LINE_UNCHECKED},
-    [WARNING_UNREAD_WRITES] = {"unread-writes", LINE_UNCHECKED},
-    [WARNING_MISSED_WRITES] = {"missed-writes", LINE_UNCHECKED},
-    [WARNING_UNDELIVERED_ITEMS] = {"undelivered-items", LINE_UNCHECKED},
-    [WARNING_FAILED_FINAL_READS] = {"failed-final-reads", LINE_UNCHECKED},
-    [WARNING_UNCONFIRMED_CONVERGENCE] = {"unconfirmed-convergence", LINE_UNCHECKED},
-    [WARNING_RUN_NOT_VALID] = {"run-not-valid", LINE_UNCHECKED},
+    [WARNING_NOTHING_OBSERVED] = {"nothing-observed", LINE_GAP},
+    [WARNING_FEW_RESULTS] = {"few-results", LINE_GAP},
+    [WARNING_FAILING_FUNCTION] = {"failing-function", LINE_GAP},
+    [WARNING_STOPPED_FUNCTION] = {"stopped-function", LINE_GAP},
+    [WARNING_UNREAD_WRITES] = {"unread-writes", LINE_GAP},
+    [WARNING_MISSED_WRITES] = {"missed-writes", LINE_GAP},
+    [WARNING_UNDELIVERED_ITEMS] = {"undelivered-items", LINE_GAP},
+    [WARNING_FAILED_FINAL_READS] = {"failed-final-reads", LINE_GAP},
+    [WARNING_UNCONFIRMED_CONVERGENCE] = {"unconfirmed-convergence", LINE_GAP},
+    [WARNING_RUN_NOT_VALID] = {"run-not-valid", LINE_GAP},
 
     /* Runs */
     [WARNING_CODES] = {"unavailable-faults", LINE_GAP},
@@ -81,6 +80,20 @@ const struct warning_kind warning_kinds[] = {
     {"unchecked-size", LINE_NOTE},
 };
 const size_t warning_kind_count = ARRAY_SIZE(warning_kinds);
+
+static struct warning_kind slight_kinds[WARNING_CODES];
+
+[[gnu::constructor]] static void fill_slight_kinds(void) {
+  for (size_t i = 0; i < WARNING_CODES; i++)
+    slight_kinds[i] = (struct warning_kind){warning_kinds[i].code, LINE_UNCHECKED};
+}
+
+const struct warning_kind *warning_kind_of(enum warning_code code) {
+  const enum warning_code plain = code & ~(unsigned)WARNING_SLIGHT;
+  assert(plain < WARNING_CODES);
+  return code != plain && warning_kinds[plain].line == LINE_GAP ? &slight_kinds[plain]
+                                                                : &warning_kinds[plain];
+}
 
 const struct warning_kind *warning_find(const char *code) {
   char name[64];

@@ -25,7 +25,6 @@ enum warning_code {
   /* Times and processes */
   WARNING_DOUBTFUL_ORDER,
   WARNING_OVERLAPPING_PROCESS,
-  WARNING_ASSUMED_UNIT,
   WARNING_COARSE_TIMES,
   WARNING_NO_REAL_TIME,
   WARNING_NO_SESSIONS,
@@ -36,7 +35,6 @@ enum warning_code {
   WARNING_UNTESTED_LEVEL,
   WARNING_OMITTED_RENAMES,
   WARNING_TOLERATED_READ,
-  WARNING_IMPOSSIBLE_READ,
   /* What the test did not show */
   WARNING_NOTHING_OBSERVED,
   WARNING_FEW_RESULTS,
@@ -48,8 +46,15 @@ enum warning_code {
   WARNING_FAILED_FINAL_READS,
   WARNING_UNCONFIRMED_CONVERGENCE,
   WARNING_RUN_NOT_VALID,
-  WARNING_CODES
+  WARNING_CODES,
+  /* Marks a gap that concerns so little of a history that it is a note. See warning_gap_if(). */
+  WARNING_SLIGHT = 1 << 8,
 };
+
+/* Returns the code of a gap, or the same code as a note that only --strict rejects. */
+static inline enum warning_code warning_gap_if(bool is_gap, enum warning_code code) {
+  return is_gap ? code : code | WARNING_SLIGHT;
+}
 
 struct warning_kind {
   const char *code; /* Stable: users name it in --allow */
@@ -58,6 +63,8 @@ struct warning_kind {
 
 extern const struct warning_kind warning_kinds[];
 extern const size_t warning_kind_count;
+
+const struct warning_kind *warning_kind_of(enum warning_code code);
 
 /* Returns the row with this code, or NULL. The class of a finding, such as "idle faults: kill", serves as its
  * code. */

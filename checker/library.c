@@ -356,6 +356,11 @@ static int report_result(const struct history *history, const struct check_resul
     bytes_append_format(out, "nothing was checked: no operation returned a result");
     return EXIT_UNKNOWN;
   }
+  for (size_t i = 0; found->verdict == VERDICT_VALID && i < found->warnings.count; i++)
+    if (warning_kind_of(found->warnings.codes[i])->line == LINE_GAP) {
+      bytes_append_format(out, "too little was checked: %s", found->warnings.all[i]);
+      return EXIT_UNKNOWN;
+    }
   if (found->verdict == VERDICT_VALID)
     bytes_append_format(out, "linearizable: an order of the %zu operations explains every result",
                         history->count);

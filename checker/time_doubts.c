@@ -1,6 +1,7 @@
 #include "checker/time_doubts.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 struct time_doubts {
   const struct history *history;
@@ -53,9 +54,10 @@ static int confirm_unit(struct time_doubts *doubts) {
     return 0;
   const struct history reading = history_in_unit(doubts->history, unit);
   struct error refusal;
-  error_set(&refusal, ERR_BAD_INPUT,
-            "the verdict depends on whether the times are %s or %s; pass --time-unit with s, ms, us or ns",
-            time_unit_name(clock->unit), time_unit_name(unit));
+  error_set(
+      &refusal, ERR_BAD_INPUT,
+      "the verdict depends on the unit of the times, which may be from %s to %s; pass --time-unit with s, ms, us or ns",
+      time_unit_name(clock->finest), time_unit_name(clock->coarsest));
   return confirm(doubts, &reading, refusal.message, is_valid);
 }
 
@@ -73,7 +75,7 @@ static int confirm_order(struct time_doubts *doubts) {
   const struct other_times *other = doubts->history->other_times;
   if (!other || (other->only_widens && doubts->result->verdict != VERDICT_INVALID))
     return 0;
-  struct history *reading = history_by_other_times(doubts->history);
+  struct history *reading = history_by_other_times(doubts->history, other);
   int status = 0;
   if (!consistency_needs_processes(doubts->result->consistency) ||
       (reading->sessionless_line == 0 && reading->clock.tied_line == 0))
@@ -82,6 +84,35 @@ static int confirm_order(struct time_doubts *doubts) {
     status = confirm_without_real_time(doubts, other->refusal);
   history_free(reading);
   return status;
+}
+
+/* Only a violation counts here: an order that stays undecided leaves the pass that the records allow. */
+static bool violates(const struct time_doubts *doubts, struct consistency level) {
+  const struct history recorded = history_at_level(doubts->history, level);
+  struct history *reading = history_by_other_times(&recorded, recorded.process_order);
+  struct check_options options = doubts->options;
+  struct check_result other = {0};
+  struct error ignored;
+  options.minimise = options.surveys = false;
+  options.time_budget_ns = MAX((doubts->deadline_ns - time_running_ns()) / 4, 1);
+  const bool is_invalid =
+      doubts->check(reading, &options, &other, &ignored) == 0 && other.verdict == VERDICT_INVALID;
+  check_result_free(&other);
+  history_free(reading);
+  return is_invalid;
+}
+
+/* With real time, only one process at each tick can keep its order (histories/time/sort.c). Without it, all
+ * can, so the second check finds a process that misses its own write. */
+static int confirm_process_order(struct time_doubts *doubts) {
+  const struct history *history = doubts->history;
+  const struct consistency level = history->conventions.consistency;
+  if (!history->process_order || doubts->result->verdict != VERDICT_VALID ||
+      consistency_is_weak(doubts->result->consistency))
+    return 0;
+  if (violates(doubts, level) || violates(doubts, (struct consistency){CONSISTENCY_SEQUENTIAL}))
+    return refuse(doubts, history->process_order->refusal);
+  return 0;
 }
 
 static int confirm_ties(struct time_doubts *doubts) {
@@ -115,19 +146,21 @@ static int confirm_sessions(struct time_doubts *doubts) {
 
 static void add_warnings(const struct history *history, struct check_result *result) {
   const struct history_clock *clock = &history->clock;
-  const bool is_stale = result->consistency.level == CONSISTENCY_STALE;
-  const int64_t span_ns = history_span_ns(history), bound_ns = result->consistency.bound_ns;
-  if (clock_is_doubtful(clock) || (!is_stale && result->weaker.stale_ns == 0))
+  const int64_t bound_ns = result->consistency.bound_ns;
+  if (result->consistency.level != CONSISTENCY_STALE)
     return;
-  if (clock->source == UNIT_ASSUMED || (clock->source == UNIT_OF_DATES && clock->unit != UNIT_NS))
-    warnings_add(&result->warnings, WARNING_ASSUMED_UNIT, "%s", clock_remark(clock).text);
-  if (is_stale && result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= bound_ns)
-    warnings_add(&result->warnings, WARNING_UNTESTED_LEVEL,
-                 "the history spans only %s, so no read can violate %s by its age",
-                 consistency_bound(span_ns).text, consistency_name(result->consistency).text);
-  else if (is_stale && clock->source != UNIT_OF_FORMAT && clock->tick_ns > bound_ns)
+  /* With a doubtful unit, a pass was confirmed in the coarsest one. The days of a spreadsheet are coarser
+   * still, and end up here. */
+  const double span_ns = clock_longest_ns(clock, (double)history_span_ns(history));
+  const bool is_gap = !history_is_example(history) || clock_is_doubtful(clock);
+  if (result->verdict == VERDICT_VALID && span_ns > 0 && span_ns <= (double)bound_ns)
+    warnings_add(&result->warnings, warning_gap_if(is_gap, WARNING_UNTESTED_LEVEL),
+                 "the history spans only %s, so no read can violate %s by its age; test for longer%s",
+                 consistency_bound((int64_t)span_ns).text, consistency_name(result->consistency).text,
+                 clock->source == UNIT_STATED ? "" : ", or name the unit of its times with --time-unit");
+  else if (clock->source != UNIT_OF_FORMAT && !clock_is_doubtful(clock) && clock->tick_ns > bound_ns)
     warnings_add(
-        &result->warnings, WARNING_COARSE_TIMES,
+        &result->warnings, warning_gap_if(is_gap, WARNING_COARSE_TIMES),
         "all times are multiples of %s, so a read can seem staler or fresher by that much; record finer times",
         consistency_bound(clock->tick_ns).text);
 }
@@ -138,7 +171,8 @@ int time_doubts_resolve(const struct history *history, history_checker *check,
   const int64_t left_ns = options->time_budget_ns - (int64_t)(result->seconds * (double)NS_PER_S);
   struct time_doubts doubts = {history, check, *options, time_running_ns() + left_ns, result, error};
   doubts.options.weaker_budget_ns = 0;
-  const int status = confirm_unit(&doubts) ?: confirm_order(&doubts) ?: confirm_ties(&doubts) ?: confirm_sessions(&doubts);
+  int status = confirm_unit(&doubts) ?: confirm_order(&doubts) ?: confirm_process_order(&doubts);
+  status = status ?: confirm_ties(&doubts) ?: confirm_sessions(&doubts);
   if (status == 0)
     add_warnings(history, result);
   return status;

@@ -174,13 +174,19 @@ struct history {
   const char *objection; /* Why the history's model would misunderstand the operations, with a fix; or NULL */
   const struct member_candidate *candidates;
   const struct other_times *other_times; /* NULL if the order of the events is certain */
-  uint32_t sessionless_line;             /* The line of an operation whose process the reader made up, or 0 */
-  uint32_t unordered_line; /* The line of a drain or a transaction with an EDN set for a list, or 0 */
+  /* The times and processes of records, if some of one process were taken to be concurrent; or NULL */
+  const struct other_times *process_order;
+  bool has_torn_result;      /* The incomplete last operation shows a result; see `takes_torn_end`. */
+  uint32_t sessionless_line; /* The line of an operation whose process the reader made up, or 0 */
+  uint32_t unordered_line;   /* The line of a drain or a transaction with an EDN set for a list, or 0 */
   bool lacks_invocations; /* The file has only completions of transactions; the reader made up the invocations
                            */
   struct history_clock clock;
   struct history_arena *arena;
 };
+
+/* Returns true for a few operations with hardly any failure, as people write them to try a rule. */
+bool history_is_example(const struct history *history);
 
 /* ---- Building a history in memory (tests, generators, the simulator, the minimiser) ---- */
 

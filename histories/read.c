@@ -12,7 +12,7 @@
 #define SIZE_PER_THREAD ((uint64_t)32 << 20)
 
 static void warn_of_torn_end(const char *name, uint64_t line, const char *what, struct history *history) {
-  warnings_add(&history->warnings, WARNING_TORN_END,
+  warnings_add(&history->warnings, warning_gap_if(false, WARNING_TORN_END),
                "%s:%" PRIu64
                ": the last %s is incomplete and was dropped: its writer was stopped in the middle",
                name, line, what);
@@ -145,10 +145,13 @@ static int read_foreign(struct line_source *source, enum history_format format,
     result = foreign_translate(text_make(source->at, source->left), format, &foreign);
   bytes_free(&source->buffer);
   parser.history->format = foreign.format;
+  parser.history->has_torn_result = foreign.has_torn_result;
   parser.history->unordered_line = foreign.unordered_line;
-  parser.times.has_indexes |= foreign.format == FORMAT_EDN;
-  result =
-      end_parsing(&parser, result ?: parse_translation(&parser, &foreign, options->budget), history, error);
+  result = result ?: parse_translation(&parser, &foreign, options->budget);
+  /* Any program may write a list of objects. That of elle-cli has Jepsen's indexes. */
+  parser.times.has_format_unit =
+      foreign.format == FORMAT_EDN || (foreign.format == FORMAT_ELLE && parser.times.has_indexes);
+  result = end_parsing(&parser, result, history, error);
   if (result == 0 && (result = check_text(source->name, &foreign, *history, error)) != 0) {
     history_free(*history);
     *history = NULL;

@@ -240,13 +240,19 @@ static void describe(const struct log_index *index, struct check_result *result)
 }
 
 static void add_warnings(const struct log_index *index, uint32_t missed, struct check_result *result) {
+  const struct read_counts *counts = &result->counts;
+  /* Maelstrom polls until it has seen every entry, but leaves those results out of its file. why_vacuous()
+   * has the case in which it gave up. */
+  const bool lacks_polls = index->unrecorded_polls == 0 && counts->unconfirmed >= MANY_TRIES &&
+                           is_much_of(counts->unconfirmed, counts->elements);
   if (result->counts.unconfirmed > 0)
-    warnings_add(&result->warnings, WARNING_UNREAD_WRITES,
+    warnings_add(&result->warnings, warning_gap_if(lacks_polls, WARNING_UNREAD_WRITES),
                  "no poll returned %" PRIu32
                  " of the acknowledged entries, so they may be lost; record a final read",
                  result->counts.unconfirmed);
   if (index->has_final_read && missed > 0)
-    warnings_add(&result->warnings, WARNING_UNREAD_WRITES,
+    warnings_add(&result->warnings,
+                 warning_gap_if(is_much_of(missed, counts->elements), WARNING_UNREAD_WRITES),
                  "the final read did not reach %" PRIu32
                  " of the acknowledged entries, so they may have been lost after they were polled",
                  missed);
@@ -255,7 +261,7 @@ static void add_warnings(const struct log_index *index, uint32_t missed, struct 
                  "%" PRIu32 " of the acknowledged appends returned no offset, so a poll could skip them",
                  index->appends_without_offset);
   if (index->unrecorded_polls > 0)
-    warnings_add(&result->warnings, WARNING_UNREAD_WRITES,
+    warnings_add(&result->warnings, warning_gap_if(false, WARNING_UNREAD_WRITES),
                  "the file lacks the results of %" PRIu32
                  " of the successful polls, as Maelstrom's do for the final ones; its history.txt has them",
                  index->unrecorded_polls);

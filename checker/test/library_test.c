@@ -230,8 +230,8 @@ Test(library, threads_record_into_one_file) {
   cr_assert_eq(assay_check(history, NULL, NULL, &result), 0, "%s", result.error);
   cr_assert_eq(result.count, (size_t)RECORDERS * ROUNDS);
   assay_result_free(&result);
-  cr_assert_eq(assay_close(history, &report), 0, "%s", report);
-  cr_assert(strstr(report, "linearizable: an order of the 2000 operations"), "%s", report);
+  cr_assert_eq(assay_close(history, &report), 2, "%s", report);
+  cr_assert(strstr(report, "too little was checked: no write succeeded"), "%s", report);
   free(report);
 
   history = assay_history_read(path, NULL, message, sizeof message);

@@ -1,10 +1,20 @@
 #include "checker/transactions/warnings.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 static bool is_shown(const struct lists *lists, const struct list_step *append) {
   const uint32_t longest = lists->keys[append->key].longest;
   return longest != NONE && append->position < lists->steps[longest].position;
+}
+
+/* The last reads of a key may lag. A miss is a gap if it lasts, or if it is common. */
+static enum warning_code code_of_misses(const struct lists *lists, uint32_t misses, uint32_t most_reads) {
+  uint32_t writes = 0;
+  for (const struct list_step *step = lists->steps; step < lists->steps + lists->step_count; step++)
+    writes += step->is_append && lists_has_committed(lists, step->transaction);
+  return warning_gap_if(most_reads >= MANY_TRIES || (misses >= MANY_TRIES && is_much_of(misses, writes)),
+                        WARNING_MISSED_WRITES);
 }
 
 /* A level that ignores real time can order an append after all reads, and so cannot refute its loss. */
@@ -13,7 +23,12 @@ static void warn_of_unseen_appends(const struct lists *lists, struct warnings *w
   /* For each key: the last invocation of a read, or of an append that was read */
   uint32_t *observed_at = xcalloc(lists->key_count + 1, sizeof *observed_at);
   const struct list_step **last_reads = xcalloc(lists->key_count + 1, sizeof(const struct list_step *));
-  uint32_t count = 0, first = NONE;
+  /* For each key: its missed append that committed first, and when */
+  struct miss {
+    const struct list_step *append;
+    uint32_t committed_at, reads;
+  } *misses = xcalloc(lists->key_count + 1, sizeof *misses);
+  uint32_t count = 0, first = NONE, most_reads = 0;
   for (const struct list_step *step = lists->steps; step < lists->steps + lists->step_count; step++)
     if (step->is_append ? is_shown(lists, step) : operations[step->transaction].outcome == OUTCOME_OK) {
       observed_at[step->key] = operations[step->transaction].invoke_event;
@@ -29,15 +44,31 @@ static void warn_of_unseen_appends(const struct lists *lists, struct warnings *w
         writer->outcome == OUTCOME_OK
             ? writer->complete_event
             : operations[lists->steps[lists->seen_by[step->transaction]].transaction].invoke_event;
-    if (committed_at <= observed_at[step->key] && count++ == 0)
+    if (committed_at > observed_at[step->key])
+      continue;
+    if (count++ == 0)
       first = i;
+    if (!misses[step->key].append || committed_at < misses[step->key].committed_at)
+      misses[step->key] = (struct miss){step, committed_at};
   }
+  for (const struct list_step *step = lists->steps; count > 0 && step < lists->steps + lists->step_count;
+       step++) {
+    const struct operation *reader = &operations[step->transaction];
+    struct miss *miss = &misses[step->key];
+    if (step->is_append || !miss->append || reader->outcome != OUTCOME_OK ||
+        reader->invoke_event < miss->committed_at)
+      continue;
+    const bool has_append = is_shown(lists, miss->append) && miss->append->position < step->position;
+    miss->reads = has_append ? 0 : miss->reads + 1;
+    most_reads = MAX(most_reads, miss->reads);
+  }
+  free(misses);
   free(observed_at);
   free(last_reads);
   if (count == 0)
     return;
   const struct step_words words = lists_step_words(lists, first);
-  warnings_add(warnings, WARNING_MISSED_WRITES,
+  warnings_add(warnings, code_of_misses(lists, count, most_reads),
                "index %" PRIu64
                ": the append of %s to key %s committed, but the last read lacks it, so it may be lost "
                "(%" PRIu32 " in all); this level allows that",
@@ -69,18 +100,41 @@ static uint32_t find_missed_write(const struct lists *lists, uint32_t key) {
   return NONE;
 }
 
+/* Returns the number of reads that began after the write, and show nothing or a value that it had replaced.
+ */
+static uint32_t count_older_reads(const struct lists *lists, uint32_t write) {
+  const struct operation *operations = lists->history->operations,
+                         *writer = &operations[lists->steps[write].transaction];
+  const uint32_t key = lists->steps[write].key,
+                 *steps = lists->steps_of_key.items + lists->steps_of_key.first[key];
+  uint32_t count = 0;
+  for (uint32_t i = 0; i < groups_count(&lists->steps_of_key, key); i++) {
+    const struct list_step *read = &lists->steps[steps[i]];
+    if (read->is_append || operations[read->transaction].invoke_event < writer->complete_event)
+      continue;
+    const uint32_t source = lists_source(lists, steps[i]);
+    count +=
+        source == NONE || operations[lists->steps[source].transaction].complete_event < writer->invoke_event;
+  }
+  return count;
+}
+
 static void warn_of_missed_writes(const struct lists *lists, struct warnings *warnings) {
-  uint32_t count = 0, first = NONE;
+  uint32_t count = 0, first = NONE, most_reads = 0;
   for (uint32_t key = 0; key < lists->key_count; key++) {
     const uint32_t write = find_missed_write(lists, key);
-    count += write != NONE;
+    if (write == NONE)
+      continue;
+    count++;
+    const uint32_t reads = count_older_reads(lists, write);
+    most_reads = MAX(most_reads, reads);
     first = write < first ? write : first;
   }
   if (count == 0)
     return;
   const struct step_words words = lists_step_words(lists, first);
   warnings_add(
-      warnings, WARNING_MISSED_WRITES,
+      warnings, code_of_misses(lists, count, most_reads),
       "index %" PRIu64
       ": the write of %s to key %s committed, but the last read shows an older value, so it may be lost (%" PRIu32
       " in all); this level allows that",
@@ -124,12 +178,12 @@ void transactions_add_warnings(const struct lists *lists, struct check_result *r
   if (!history->lacks_invocations)
     (lists->are_registers ? warn_of_missed_writes : warn_of_unseen_appends)(lists, &result->warnings);
   const char *write = lists->are_registers ? "write" : "append";
+  const enum warning_code code = warning_gap_if(!history_is_example(history), WARNING_NOTHING_OBSERVED);
   if (!has_append)
-    warnings_add(&result->warnings, WARNING_NOTHING_OBSERVED, "no %s committed, so the verdict says little",
-                 write);
+    warnings_add(&result->warnings, code, "no %s committed, so the verdict says little", write);
   else if (!reads_another_transaction(lists))
     warnings_add(
-        &result->warnings, WARNING_NOTHING_OBSERVED,
+        &result->warnings, code,
         "no read shows any %s of another transaction, so the verdict says little; read each key after its %ss",
         write, write);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 
 #include "harness/check/explanation.h"
 #include "harness/check/losses/losses.h"
@@ -147,7 +148,7 @@ void checked_add_isolation(json_t *object, const struct check_result *result) {
 json_t *checked_add_basis(json_t *object, const struct history *history, const struct check_result *result) {
   json_t *warnings = json_array(), *details = json_array();
   for (size_t i = 0; i < result->warnings.count; i++) {
-    const struct warning_kind *kind = &warning_kinds[result->warnings.codes[i]];
+    const struct warning_kind *kind = warning_kind_of(result->warnings.codes[i]);
     json_array_append_new(warnings, json_string(result->warnings.all[i]));
     json_array_append_new(details, json_pack("{s:s, s:b, s:s}", "code", kind->code, "weakens",
                                              kind->line != LINE_NOTE, "text", result->warnings.all[i]));
@@ -238,17 +239,21 @@ void checked_give_up(struct checked *checked, const struct check_flags *flags, c
                             .explanation = xstrdup(reason)};
 }
 
-/* Returns result.json if `path` is the history of a stored run, or NULL. */
-static json_t *read_run_result(const char *path, struct warnings *warnings) {
+static bool is_history_of_store(const char *path) {
   const char *name = basename(path);
-  if (strcmp(name, STORE_HISTORY) != 0 && strcmp(name, STORE_HISTORY PACKED_SUFFIX) != 0)
+  return strcmp(name, STORE_HISTORY) == 0 || strcmp(name, STORE_HISTORY PACKED_SUFFIX) == 0;
+}
+
+/* Returns result.json if the file is the history of a stored run, or NULL. */
+static json_t *read_run_result(const struct checked *checked, bool names_run, struct warnings *warnings) {
+  if (!is_history_of_store(checked->path))
     return NULL;
-  char *result_path = checked_sibling_path(path, "result.json"),
-       *test = checked_sibling_path(path, "test.json");
+  char *result_path = checked_sibling_path(checked->path, "result.json"),
+       *test = checked_sibling_path(checked->path, "test.json");
   json_t *result = document_read(result_path, NULL);
   if (!result_has_verdict(result) && file_exists(test))
     warnings_add(
-        warnings, WARNING_RUN_NOT_VALID,
+        warnings, warning_gap_if(names_run, WARNING_RUN_NOT_VALID),
         "warning: its run has no verdict, and this checks only the history; assay judge also checks crashes, recovery and the final read");
   free(test);
   free(result_path);
@@ -259,20 +264,23 @@ static const struct model_entry *model_of(const struct checked *checked) {
   return model_traits(checked->result.model ? text_of(checked->result.model) : checked->history->model);
 }
 
+static struct text initial_of(const struct history *history, const struct history_flags *flags) {
+  return flags->initial ? text_of(flags->initial) : history_initial(history);
+}
+
 /* Judges what the checker leaves open. A run waits before its final read only as long as
  * its own level needs. */
 static void judge_rest(struct checked *checked, const struct history_flags *flags) {
   const struct history *history = checked->history;
   struct check_result *result = &checked->result;
-  checked->outcomes.final_keys =
-      marked_reads_judge(history, flags->initial ? text_of(flags->initial) : history_initial(history),
-                         !history->conventions.is_of_run || !flags->consistency, result);
+  checked->outcomes.final_keys = marked_reads_judge(
+      history, initial_of(history, flags), !history->conventions.is_of_run || !flags->consistency, result);
   if (result->verdict != VERDICT_VALID)
     return;
   if (model_of(checked)->family != FILE_SYSTEM_FAMILY)
     outcomes_add_warnings(&checked->outcomes, &result->warnings);
   if (result_has_verdict(checked->run) && result_verdict(checked->run) != RUN_VALID)
-    warnings_add(&result->warnings, WARNING_RUN_NOT_VALID,
+    warnings_add(&result->warnings, warning_gap_if(false, WARNING_RUN_NOT_VALID),
                  "warning: its run is not valid, and this checks only the history");
 }
 
@@ -286,7 +294,50 @@ static void take_final_read(struct checked *checked) {
     check_result_set_findings(&checked->result, "The run's final read lacks acknowledged data.");
 }
 
-int checked_read(const char *program, const char *path, const struct check_flags *flags,
+/* The result in an incomplete last line may have lost digits, so it proves nothing. But a pass must not
+ * depend on dropping it, nor a violation. */
+static void judge_torn_end(const char *program, struct checked *checked, const struct check_flags *flags) {
+  struct check_result *result = &checked->result;
+  if (!checked->history->has_torn_result ||
+      (result->verdict != VERDICT_VALID && result->verdict != VERDICT_INVALID))
+    return;
+  struct stat status;
+  if (stat(checked->path, &status) != 0 || !S_ISREG(status.st_mode)) {
+    warnings_add(
+        &result->warnings, WARNING_TORN_END,
+        "the incomplete last operation has a result; check a file instead of a pipe to see whether it matters");
+    return;
+  }
+  struct check_flags other_flags = *flags;
+  struct checked other = {.path = xstrdup(checked->path)};
+  struct check_options options;
+  struct error error;
+  other_flags.history.reading.dialect.takes_torn_end = true;
+  other_flags.options.minimise = other_flags.options.surveys = false;
+  other_flags.options.weaker_budget_ns = 0;
+  const bool is_decided =
+      read_within_budgets(program, &other_flags, other.path, &other.history, &options, &error) == 0 &&
+      decide(&other, &flags->history, &options, &error) == 0;
+  if (is_decided)
+    marked_reads_judge(other.history, initial_of(other.history, &flags->history), true, &other.result);
+  if (is_decided && result->verdict == VERDICT_VALID && other.result.verdict == VERDICT_INVALID) {
+    warnings_add(
+        &result->warnings, WARNING_TORN_END,
+        "the history is invalid with its incomplete last operation, as far as that was written; complete or remove the line");
+  } else if (is_decided && result->verdict == VERDICT_INVALID && other.result.verdict == VERDICT_VALID) {
+    const struct check_result invalid = *result;
+    *result = other.result;
+    other.result = invalid;
+    warnings_add(&result->warnings, WARNING_TORN_END,
+                 "the history is valid only with its incomplete last operation; complete the line");
+    history_free(checked->history);
+    checked->history = other.history;
+    other.history = NULL;
+  }
+  checked_close(&other);
+}
+
+int checked_read(const char *program, const char *argument, const char *path, const struct check_flags *flags,
                  struct checked *checked, struct error *error) {
   time_watch_stalls();
   const int64_t began_ns = time_running_ns();
@@ -304,12 +355,18 @@ int checked_read(const char *program, const char *path, const struct check_flags
   warnings_add_all(&all, &checked->history->warnings, NULL);
   status = decide(checked, &flags->history, &options, error);
   if (status == 0) {
+    judge_torn_end(program, checked, flags);
     checked->outcomes = outcomes_count(checked->history, model_of(checked));
     demand_answers(checked->history, &checked->result);
-    checked->run = read_run_result(path, &checked->result.warnings);
+    /* Flags such as --consistency ask another question than the run did. */
+    const bool names_run = !is_history_of_store(argument) && !history_flags_any(&flags->history);
+    checked->run = read_run_result(checked, names_run, &checked->result.warnings);
     store_demand_whole(checked->run, checked->history, &checked->result);
     judge_rest(checked, &flags->history);
     take_final_read(checked);
+    checked->is_about_run = names_run && result_has_verdict(checked->run);
+    if (checked->is_about_run) /* Its verdict includes its gaps, and what its --allow accepted. */
+      warnings_make_slight(&checked->result.warnings);
     warnings_add_all(&all, &checked->result.warnings, path);
   }
   warnings_free(&checked->result.warnings);
@@ -324,8 +381,8 @@ int checked_open(const char *program, const char *store, const char *argument, s
   *checked = (struct checked){0};
   if (check_flags_take(flags, error) != 0)
     return ERR_BAD_INPUT;
-  const int status =
-      store_history_find(store, argument, &path, error) ?: checked_read(program, path, flags, checked, error);
+  const int status = store_history_find(store, argument, &path, error)
+                         ?: checked_read(program, argument, path, flags, checked, error);
   free(path);
   if (status != 0)
     checked_close(checked);

@@ -15,13 +15,14 @@ struct checked {
   json_t *situations; /* After situations_judge_recorded(); otherwise NULL */
   json_t *run;        /* result.json if the history is that of a run, or NULL */
   const char *loss;   /* For the history of a run: losses_title() of its final read */
+  bool is_about_run;  /* The user named a run that has a verdict, and not its history file. */
   double read_seconds;
   bool is_unread; /* A budget ran out while reading, so the verdict is unknown and `history` is empty */
 };
 
 /* Reads and decides a file within the budgets, and prints its warnings prefixed with `program`. Returns 0 for
- * every verdict. Call checked_close() even after an error. */
-int checked_read(const char *program, const char *path, const struct check_flags *flags,
+ * every verdict. `argument` is what the user named. Call checked_close() even after an error. */
+int checked_read(const char *program, const char *argument, const char *path, const struct check_flags *flags,
                  struct checked *checked, struct error *error);
 /* Takes the parsed flags, finds a history (store_history_find) and calls checked_read(). Returns
  * ERR_BAD_INPUT only for wrong flags, as command_run() expects. Call history_flags_free() in either case. */

@@ -88,6 +88,8 @@ static void count_operation(struct counting *counting, const struct operation *o
   const bool has_ended = operation->complete_event != NO_EVENT;
   outcomes->refusals += is_refusal;
   function->refusals += is_refusal;
+  if (!has_result && has_ended && function->since_result == 0)
+    function->results_before_stop = outcomes->all.succeeded;
   function->since_result = has_result ? 0 : function->since_result + has_ended;
   function->misses = has_result || is_refusal ? 0 : function->misses + has_ended;
   bool reads = function->is_read, writes = !reads;
@@ -118,28 +120,52 @@ int64_t outcomes_results_needed(int64_t operations, int64_t writes, int64_t floo
   return writes < 3 * floor ? (operations + 9) / 10 : 0;
 }
 
+static void add_function_warning(const struct outcomes *outcomes, const struct function_outcomes *function,
+                                 bool has_few, struct warnings *warnings) {
+  const struct excerpt name = excerpt_of(function->name);
+  const int64_t unanswered = function->tries - function->results - function->refusals;
+  const bool is_always_refused = !function->is_read && function->ok == 0 && function->tries >= MANY_TRIES;
+  if (function->tries > 0 && (function->results == 0 || is_always_refused)) {
+    /* A cas or a lock may be refused many times, but not without end if no refusal can be checked. */
+    const bool is_gap =
+        unanswered >= MANY_TRIES || (function->results == 0 && function->tries >= FLOOR_DEFAULT);
+    warnings_add(warnings, warning_gap_if(is_gap, WARNING_FAILING_FUNCTION), "%s never succeeded in %s",
+                 name.text, quantity_of(function->tries, "call").text);
+  } else if (function->misses >= MANY_TRIES || function->since_result >= FLOOR_DEFAULT) {
+    /* A test may end during a fault, which stops all functions. It is a gap if the others went on for long,
+     * or if most of the calls came after the stop. Normal refusals may go on for ever, as those of a lock
+     * whose holder died. */
+    const bool went_on = outcomes->all.succeeded - function->results_before_stop >= MANY_TRIES,
+               is_most =
+                   function->since_result >= FLOOR_DEFAULT && 2 * function->since_result > function->tries;
+    const bool is_long =
+        is_most || (went_on && is_much_of((uint64_t)function->since_result, (uint64_t)function->tries));
+    warnings_add(
+        warnings, warning_gap_if(is_long && function->misses >= MANY_TRIES, WARNING_STOPPED_FUNCTION),
+        "%s stopped working: its last %s calls had no result", name.text, COUNT_TEXT(function->since_result));
+  } else if (!has_few && function->results < FLOOR_DEFAULT &&
+             10 * function->results < function->tries - function->refusals) {
+    warnings_add(warnings, warning_gap_if(function->tries >= FLOOR_DEFAULT, WARNING_FEW_RESULTS),
+                 "only %s of %s calls of %s had a result that can be checked", COUNT_TEXT(function->results),
+                 COUNT_TEXT(function->tries), name.text);
+  }
+}
+
 void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *warnings) {
   const struct attempts all = outcomes->all;
-  const bool has_few =
-      all.succeeded < outcomes_results_needed(all.tried, outcomes->writes.succeeded, FLOOR_DEFAULT);
+  const int64_t writes = outcomes->writes.succeeded;
+  const int64_t not_refused = all.tried - outcomes->refusals;
+  const bool has_few = all.succeeded < outcomes_results_needed(all.tried, writes, FLOOR_DEFAULT);
+  const bool is_gap = not_refused >= FLOOR_DEFAULT &&
+                      all.succeeded < outcomes_results_needed(not_refused, writes, FLOOR_DEFAULT);
   if (has_few)
-    warnings_add(warnings, WARNING_FEW_RESULTS, "only %s of %s operations had a result that can be checked",
-                 COUNT_TEXT(all.succeeded), COUNT_TEXT(all.tried));
-  for (size_t i = 0; i < outcomes->count && i < FUNCTIONS_SHOWN; i++) {
-    const struct function_outcomes *function = &outcomes->functions[i];
-    const bool is_always_refused = !function->is_read && function->ok == 0 && function->tries >= MANY_TRIES;
-    if (function->tries > 0 && (function->results == 0 || is_always_refused))
-      warnings_add(warnings, WARNING_FAILING_FUNCTION, "%s never succeeded in %s",
-                   excerpt_of(function->name).text, quantity_of(function->tries, "call").text);
-    else if (function->misses >= MANY_TRIES || function->since_result >= FLOOR_DEFAULT)
-      warnings_add(warnings, WARNING_STOPPED_FUNCTION, "%s stopped working: its last %s calls had no result",
-                   excerpt_of(function->name).text, COUNT_TEXT(function->since_result));
-    else if (!has_few && function->results < FLOOR_DEFAULT &&
-             10 * function->results < function->tries - function->refusals)
-      warnings_add(
-          warnings, WARNING_FEW_RESULTS, "only %s of %s calls of %s had a result that can be checked",
-          COUNT_TEXT(function->results), COUNT_TEXT(function->tries), excerpt_of(function->name).text);
-  }
+    warnings_add(warnings, warning_gap_if(is_gap, WARNING_FEW_RESULTS),
+                 "only %s of %s operations had a result that can be checked", COUNT_TEXT(all.succeeded),
+                 COUNT_TEXT(all.tried));
+  /* Of a model with very many functions, only those are named that were called often enough for a gap. */
+  for (size_t i = 0; i < outcomes->count; i++)
+    if (i < FUNCTIONS_SHOWN || outcomes->functions[i].tries >= MANY_TRIES)
+      add_function_warning(outcomes, &outcomes->functions[i], is_gap, warnings);
 }
 
 void outcomes_append(const struct outcomes *outcomes, struct bytes *text) {

@@ -6,15 +6,13 @@
 
 #include "histories/histories.h"
 
-/* So many failures in a row are no accident. */
-#define MANY_TRIES 10
-
 struct function_outcomes {
   struct text name;
   int64_t ok, fail, info;       /* As they were recorded */
   int64_t results;              /* Those that were ok, or failed with an error that a model checks */
   int64_t tries;                /* Those that are meant to have a result */
   int64_t since_result, misses; /* The tries since the last result, and those since it or the last refusal */
+  int64_t results_before_stop;  /* Of all functions, when the first of `since_result` began */
   int64_t refusals;
   bool is_read;
 };

@@ -19,6 +19,7 @@
 #include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/reader.h"
 #include "harness/settings/strict.h"
+#include "harness/store/result.h"
 #include "harness/store/store.h"
 #include "histories/histories.h"
 #include "histories/history_flags.h"
@@ -128,7 +129,7 @@ static void add_verdict(const struct check_settings *settings, const struct chec
   struct bytes message = {0}, details = {0}, warnings = {0};
   for (size_t i = 0; i < result->warnings.count; i++)
     bytes_append_format(&warnings, "%s%s%s", i > 0 ? "\n" : "", result->warnings.all[i],
-                        warning_label(&warning_kinds[result->warnings.codes[i]]).text);
+                        warning_label(warning_kind_of(result->warnings.codes[i])).text);
   append_verdict(&message, checked);
   if (result->explanation && result->verdict != VERDICT_VALID)
     bytes_append_format(&message, "%s%.*s", checked->is_unread ? "" : ": ",
@@ -149,7 +150,7 @@ static void add_verdict(const struct check_settings *settings, const struct chec
 }
 
 /* If a valid history belongs to a stored run whose own verdict is not valid, prints a line about that and
- * adds a JUnit case with the run's verdict. The exit code does not change. */
+ * adds a JUnit case with the run's verdict. */
 static void report_run(const struct check_settings *settings, const struct checked *checked) {
   const char *verdict = result_verdict_name(checked->run, NULL);
   if (!result_has_verdict(checked->run) || result_verdict(checked->run) == RUN_VALID)
@@ -213,42 +214,21 @@ static void give_up(void) {
   _exit(junit_finish(progress.settings->junit, worse(progress.worst, EXIT_UNKNOWN)));
 }
 
-static void reject_gaps(const struct strictness *strict, struct check_result *result) {
-  struct words codes = {0};
-  struct bytes list = {0}, reason = {0};
-  for (size_t i = 0; result->verdict == VERDICT_VALID && i < result->warnings.count; i++) {
-    const struct warning_kind *kind = &warning_kinds[result->warnings.codes[i]];
-    if (strict_kind_of(strict, kind) == LINE_NOTE || words_have(&codes, kind->code))
-      continue;
-    words_add(&codes, "%s", kind->code);
-    bytes_append_format(&list, "%s%s", list.size > 0 ? "," : "", kind->code);
-  }
-  if (list.size > 0) {
-    bytes_append_format(&reason,
-                        "no violation was found, but --strict rejects a weakened pass; --allow %s accepts it",
-                        (const char *)list.data);
-    checked_make_vacuous(result, (const char *)reason.data);
-  }
-  words_free(&codes);
-  bytes_free(&list);
-  bytes_free(&reason);
-}
-
-static int check_file(const struct check_settings *settings, const char *path,
+static int check_file(const struct check_settings *settings, const char *argument, const char *path,
                       struct etcd_client_files *clients) {
   struct checked checked;
   struct error error = {0};
   const int64_t began_ns = time_monotonic_ns();
   on_allocation_failure(give_up);
-  const int status = checked_read("assay check", path, &settings->check, &checked, &error);
+  const int status = checked_read("assay check", argument, path, &settings->check, &checked, &error);
   on_allocation_failure(NULL);
   assert(status != 0 || checked.history);
   const bool has_no_violation = status == 0 && checked.result.verdict == VERDICT_VALID;
-  if (status == 0) {
+  if (status == 0)
     situations_judge_recorded(&checked, &settings->strict);
-    reject_gaps(&settings->strict, &checked.result);
-  }
   int exit_code = verdict_exit_code(checked.result.verdict);
+  if (status == 0 && checked.is_about_run)
+    exit_code = worse(exit_code, verdict_result_exit_code(checked.run));
   if (checked.history)
     etcd_client_files_add(clients, path, checked.history);
   if (status != 0) {
@@ -275,12 +255,13 @@ static void check_named(const struct check_settings *settings, const char *name,
   struct error error;
   glob_t found = {0};
   if (store_history_find(settings->store, name, &path, &error) == 0)
-    progress.worst = worse(progress.worst, check_file(settings, path, clients));
+    progress.worst = worse(progress.worst, check_file(settings, name, path, clients));
   else if (settings->certificate || settings->counterexample ||
            asprintf(&pattern, "%s" PACKED_SUFFIX, name) < 0 || glob(pattern, 0, NULL, &found) != 0)
     progress.worst = worse(progress.worst, fail(settings, name, error.message));
   for (size_t i = 0; i < found.gl_pathc; i++)
-    progress.worst = worse(progress.worst, check_file(settings, found.gl_pathv[i], clients));
+    progress.worst =
+        worse(progress.worst, check_file(settings, found.gl_pathv[i], found.gl_pathv[i], clients));
   globfree(&found);
   free(pattern);
   free(path);
@@ -342,7 +323,7 @@ int check_command(int argc, char **argv) {
           "Exit codes: 0 valid, 1 invalid,\n"
           "2 unknown (also if a run's history is truncated) or vacuous (it shows too little),\n"
           "3 a history is unreadable or ambiguous, 64 wrong usage. With several files, the first of\n"
-          "1, 3, 2 and 0 applies.",
+          "1, 3, 2 and 0 applies. For a run, the run's own verdict counts too.",
       .positional = "FILE|RUN…",
       .flags = flags,
       .count = ARRAY_SIZE(flags),

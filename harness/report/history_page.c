@@ -105,8 +105,7 @@ static void append_head(struct bytes *page, const struct checked *checked) {
 static void append_reading(struct bytes *page, const struct history *history) {
   const struct clock_remark remark = clock_remark(&history->clock);
   if (history_is_timed(history) && *remark.text)
-    html_format(page, "<p class=\"%s\">On this page, %s.</p>\n",
-                clock_is_doubtful(&history->clock) ? "warning" : "dim", remark.text);
+    html_format(page, "<p class=\"warning\">On this page, %s.</p>\n", remark.text);
   if (recorded_other_nodes(history))
     html_raw(
         page,

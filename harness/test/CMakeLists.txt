@@ -34,6 +34,7 @@ foreach(name system client_queries etcd power foreign recorders own_model invari
 endforeach()
 assay_e2e_test(help)
 assay_e2e_test(trust)
+assay_e2e_test(gaps)
 assay_e2e_test(templates)
 assay_e2e_test(log)
 assay_e2e_test(clock_programs)

@@ -135,7 +135,9 @@ struct text name_map_find(const struct name_map *renames, struct text theirs);
 struct dialect {
   struct name_map members, functions, errors;
   struct conventions conventions;
-  bool folds_case; /* True to read "PUT" as "put". Custom models need the exact names. */
+  bool folds_case;     /* True to read "PUT" as "put". Custom models need the exact names. */
+  bool takes_torn_end; /* True to read an incomplete last operation as far as it goes, instead of dropping it
+                        */
 };
 
 #endif

@@ -243,8 +243,8 @@ static void read_members(struct fields *fields, struct jscan *json, struct text 
     field->role = given ?: field->role;
     field->is_renamed = given != FIELD_OTHER;
     field->json = text_of("null");
-    const bool is_end = field->role == FIELD_RETURN || field->role == FIELD_DURATION;
-    fields->count += (is_end && skip_endless_time(json)) || jscan_skip(json, &field->json);
+    const bool is_time = field->role >= FIELD_CALL && field->role <= FIELD_DURATION;
+    fields->count += (is_time && skip_endless_time(json)) || jscan_skip(json, &field->json);
   }
 }
 

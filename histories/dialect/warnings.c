@@ -10,7 +10,7 @@
 void warnings_add(struct warnings *warnings, enum warning_code code, const char *format, ...) {
   struct error warning;
   va_list arguments;
-  assert(code < WARNING_CODES);
+  assert(warning_kind_of(code)->code);
   va_start(arguments, format);
   vsnprintf(warning.message, sizeof warning.message, format, arguments);
   va_end(arguments);
@@ -28,15 +28,20 @@ void warnings_add_all(struct warnings *warnings, const struct warnings *more, co
 
 bool warnings_have(const struct warnings *warnings, enum warning_code code) {
   for (size_t i = 0; i < warnings->count; i++)
-    if (warnings->codes[i] == code)
+    if ((warnings->codes[i] | WARNING_SLIGHT) == (code | WARNING_SLIGHT))
       return true;
   return false;
+}
+
+void warnings_make_slight(struct warnings *warnings) {
+  for (size_t i = 0; i < warnings->count; i++)
+    warnings->codes[i] |= WARNING_SLIGHT;
 }
 
 void warnings_print(const struct warnings *warnings, const char *program) {
   for (size_t i = 0; i < warnings->count; i++)
     fprintf(stderr, "%s: %s%s\n", program, warnings->all[i],
-            warning_label(&warning_kinds[warnings->codes[i]]).text);
+            warning_label(warning_kind_of(warnings->codes[i])).text);
 }
 
 void warnings_free(struct warnings *warnings) {

@@ -182,6 +182,9 @@ size_t foreign_translate_piece(struct text content, enum history_format format, 
   const char *end = memrchr(content.data, '{', content.size);
   content.size = end ? (uint32_t)(end - content.data) : 0;
   struct translation translation = begin_translation(content, foreign);
+  struct dialect dialect = *translation.dialect;
+  dialect.takes_torn_end = false; /* The end of a piece is not that of the file. */
+  translation.dialect = &dialect;
   struct error ignored;
   if (format == FORMAT_EDN)
     translate_edn(&translation, &ignored);
@@ -190,6 +193,7 @@ size_t foreign_translate_piece(struct text content, enum history_format format, 
   else
     translate_objects(&translation, "\"type\"", &ignored);
   foreign->torn_line = 0;
+  foreign->has_torn_result = false;
   /* An error may have counted lines beyond the last operation. */
   if (translation.counted > translation.taken) {
     translation.counted = translation.line_start = content.data;

@@ -28,6 +28,7 @@ struct foreign {
   unsigned sets;           /* Bit set of enum edn_sets, for the unfinished line */
   struct fields fields;    /* Scratch space for the members of one line */
   uint32_t torn_line;      /* The line at which a dropped, incomplete last operation begins, or 0 */
+  bool has_torn_result;    /* As in struct history */
   /* After foreign_translate_piece(): the position of the rest, and whether it is inside a vector of
    * operations */
   struct text_place rest;

@@ -232,8 +232,8 @@ static size_t count_once(const struct place_in_log *places, size_t count) {
   return count % 2 == 0 ? half : count;
 }
 
-/* Returns the first other line that may be an operation too, or NULL. Maps do not count, because Jepsen
- * repeats operations in those of its analysis. */
+/* Returns the first other line that may be an operation too, or NULL. Maps and their lines do not count,
+ * because Jepsen repeats operations in those of its analysis. */
 static const char *find_places(const struct translation *translation, struct bytes *places) {
   struct place_in_log place;
   const char *unread = NULL;
@@ -246,10 +246,9 @@ static const char *find_places(const struct translation *translation, struct byt
     const struct text text = text_make(line, (size_t)(end - line));
     if (find_columns(line, end, &context, &place))
       bytes_append(places, &place, sizeof place);
-    else if (!unread && places->size > 0 && resembles_columns(text) && !holds(line, end, "{:"))
-      unread = line;
-    else if (!unread && holds(line, end, "{\"") && !holds(line, end, "{:") &&
-             resembles_operation(text, &translation->dialect->members))
+    else if (!unread && !holds(line, end, "{:") &&
+             (holds(line, end, " :") ? resembles_columns(text)
+                                     : resembles_operation(text, &translation->dialect->members)))
       unread = line;
   }
   bytes_free(&context.functions);

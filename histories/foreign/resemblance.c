@@ -113,13 +113,14 @@ bool resembles_operation(struct text text, const struct name_map *renames) {
     const enum field_role given = field_role_named(name_map_find(renames, word));
     const enum field_role role = given ?: field_role_guessed(word);
     all |= 1u << role & telling;
-    has_value |= role == FIELD_VALUE;
+    has_value |= role == FIELD_VALUE || role == FIELD_RESULT;
     if (given != FIELD_OTHER || has_word(OWN_NAMES, word))
       certain |= 1u << role & telling;
     /* Two guessed names are too few: any web server logs a "method" and a "status". */
     const bool has_own_names =
         __builtin_popcount(certain) >= 2 && (has_value || (certain & 1u << FIELD_PROCESS));
-    if (has_own_names || __builtin_popcount(all) >= 3)
+    const bool is_record = has_value && (all & 1u << FIELD_CALL) && (all & 1u << FIELD_RETURN);
+    if (has_own_names || is_record || __builtin_popcount(all) >= 3)
       return (all & 1u << FIELD_CALL) || has_type_or_function(text);
   }
   return resembles_columns(text);

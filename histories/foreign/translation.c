@@ -5,6 +5,7 @@
 
 #include "histories/foreign/resemblance.h"
 #include "histories/foreign/rows.h"
+#include "histories/foreign/torn.h"
 
 struct text_place translation_place(struct translation *translation, const char *at) {
   const char *newline;
@@ -111,6 +112,12 @@ int translation_end_torn(struct translation *translation, const char *at, const 
   if (foreign->count == 0 || (word && !is_last(translation, at, text_of(word))))
     return translation_defect(translation, problem_at, problem, error);
   foreign->torn_line = translation_place(translation, at).line;
+  foreign->has_torn_result = torn_close(text_make(at, (size_t)(translation->end - at)),
+                                        &translation->dialect->members, &foreign->lines);
+  if (foreign->has_torn_result && translation->dialect->takes_torn_end)
+    translation_end_line(translation, at);
+  else
+    foreign->lines.size = foreign->line_start;
   return 0;
 }
 

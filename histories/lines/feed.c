@@ -5,6 +5,7 @@
 #include "histories/arena.h"
 #include "histories/dialect/errors.h"
 #include "histories/foreign/resemblance.h"
+#include "histories/foreign/torn.h"
 #include "histories/lines/parser.h"
 
 static bool contains(const struct line_text *line, const char *word) {
@@ -183,6 +184,18 @@ static bool is_torn_line(const struct parser *parser, const struct line_text *te
   return is_line_member(&key) || jscan_string_is(&key, "history");
 }
 
+/* A stored run has its own rule for a history that was cut short. */
+static int end_torn(struct parser *parser, const struct line_text *line) {
+  struct bytes closed = {0};
+  parser->history->has_torn_result =
+      !parser->history->conventions.is_of_run && !parser->is_later_part &&
+      torn_close(text_make(line->data, line->size), &parser->dialect.members, &closed);
+  const bool is_read = !parser->history->has_torn_result || !parser->dialect.takes_torn_end ||
+                       take_or_skip(parser, (struct line_text){(const char *)closed.data, closed.size});
+  bytes_free(&closed);
+  return is_read ? 0 : ERR_BAD_INPUT;
+}
+
 int parser_next(struct parser *parser, struct line_source *source) {
   struct line_text line;
   const int result = lines_next(source, &line, parser->error);
@@ -198,7 +211,7 @@ int parser_next(struct parser *parser, struct line_source *source) {
     return ERR_BAD_INPUT;
   }
   if (parser->torn)
-    return 0;
+    return end_torn(parser, &line);
   if (line_is_blank(&line))
     return 1;
   if (parser->history->arena->next_index == 0 && !parser->history->header.data && !parser->is_later_part) {

@@ -35,9 +35,7 @@ int history_check_timed(const struct history *history, struct error *error) {
 struct history history_in_unit(const struct history *history, enum time_unit unit) {
   struct history same = *history;
   struct consistency *level = &same.conventions.consistency;
-  /* A bound below 1 ms makes sense only with the nanoseconds that the format defines. */
-  const bool confirms_unit = history->clock.source == UNIT_OF_FORMAT && level->bound_ns < NS_PER_MS;
-  if (level->level != CONSISTENCY_STALE || unit == history->clock.unit || confirms_unit)
+  if (level->level != CONSISTENCY_STALE || unit == history->clock.unit)
     return same;
   const double bound_ns =
       (double)level->bound_ns * (double)time_unit_ns(history->clock.unit) / (double)time_unit_ns(unit);
@@ -55,13 +53,7 @@ struct clock_remark clock_remark(const struct history_clock *clock) {
   struct clock_remark remark = {""};
   if (clock_is_doubtful(clock))
     snprintf(remark.text, sizeof remark.text,
-             "the times were read as %s, but may as well be %s%s; name their unit with --time-unit",
-             time_unit_name(clock->unit),
-             clock->coarsest - clock->finest > 1 ? "any unit from there to " : "",
-             time_unit_name(clock->unit == clock->finest ? clock->coarsest : clock->finest));
-  else if (clock->source == UNIT_OF_DATES || clock->source == UNIT_ASSUMED)
-    snprintf(remark.text, sizeof remark.text,
-             "the times were read as %s%s; --time-unit confirms or corrects that",
-             time_unit_name(clock->unit), clock->source == UNIT_OF_DATES ? " since 1970" : "");
+             "the times were read as %s, but may be any unit from %s to %s; name it with --time-unit",
+             time_unit_name(clock->unit), time_unit_name(clock->finest), time_unit_name(clock->coarsest));
   return remark;
 }

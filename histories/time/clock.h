@@ -10,8 +10,7 @@ struct history;
 enum unit_source {
   UNIT_OF_FORMAT, /* The nanoseconds of Assay and Jepsen */
   UNIT_STATED,    /* By the flag, the header, the names or the times themselves */
-  UNIT_OF_DATES,  /* The numbers are Unix times. */
-  UNIT_ASSUMED,
+  UNIT_UNKNOWN,   /* A verdict must hold in the finest and in the coarsest unit. */
 };
 
 /* A zeroed struct stands for exact nanoseconds. */
@@ -30,13 +29,21 @@ struct history_clock {
 
 /* Times that would order the events differently. A verdict counts only if it holds with them too. */
 struct other_times {
-  const char *refusal; /* The message if it does not */
-  bool only_widens;    /* They order fewer operations, so they cannot contradict a pass. */
-  int64_t ns[];        /* By event */
+  const char *refusal;      /* The message if it does not */
+  bool only_widens;         /* They order fewer operations, so they cannot contradict a pass. */
+  const int64_t *processes; /* By operation, as they were recorded; NULL if they stay the same */
+  int64_t ns[];             /* By event */
 };
 
 static inline bool clock_is_doubtful(const struct history_clock *clock) {
   return clock->finest != clock->coarsest;
+}
+
+/* Returns how long a difference of the stored times is if they have the coarsest unit that they may have. */
+static inline double clock_longest_ns(const struct history_clock *clock, double stored_ns) {
+  if (!clock_is_doubtful(clock))
+    return stored_ns;
+  return stored_ns * (double)time_unit_ns(clock->coarsest) / (double)time_unit_ns(clock->unit);
 }
 
 /* Returns true if the history's times look like clock readings. Returns false if they look like sequence
@@ -46,10 +53,10 @@ bool history_is_timed(const struct history *history);
 int history_check_timed(const struct history *history, struct error *error);
 /* Returns a shallow copy whose level means what the history's would if its plain numbers had this unit. */
 struct history history_in_unit(const struct history *history, enum time_unit unit);
-/* Returns a new history that is ordered by its `other_times`. */
-struct history *history_by_other_times(const struct history *history);
+/* Returns a new history that is ordered by `other`, which must be one of its members. */
+struct history *history_by_other_times(const struct history *history, const struct other_times *other);
 
-/* Says how the unit was chosen, and how to correct it. The text is empty if the file or the user named it. */
+/* Says how the times were read, and how to correct that. The text is empty if their unit is certain. */
 struct clock_remark {
   char text[200];
 };

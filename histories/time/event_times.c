@@ -55,7 +55,7 @@ static void store_times(const struct event_times *times) {
   assert(nemesis == history->nemesis_count);
 }
 
-void event_times_keep_doubt(const struct event_times *times, const char *refusal) {
+struct other_times *event_times_recorded(const struct event_times *times, const char *refusal) {
   struct history *history = times->history;
   struct other_times *other =
       history_allocate(history, sizeof *other + history->event_count * sizeof *other->ns);
@@ -73,7 +73,7 @@ void event_times_keep_doubt(const struct event_times *times, const char *refusal
       other->ns[count - 1] = time_ns;
   }
   assert(count == history->event_count);
-  history->other_times = other;
+  return other;
 }
 
 int event_times_apply(struct event_times *times) {
@@ -89,19 +89,21 @@ int event_times_apply(struct event_times *times) {
     return status;
   store_times(times);
   if (times->rounding_ns > 1)
-    event_times_keep_doubt(
+    times->history->other_times = event_times_recorded(
         times,
         "the history is invalid only if its times and durations are exact, and valid if they were rounded; record the time of each call and of each return");
   return 0;
 }
 
-struct history *history_by_other_times(const struct history *history) {
-  const int64_t *other_ns = history->other_times->ns;
+struct history *history_by_other_times(const struct history *history, const struct other_times *other) {
+  const int64_t *other_ns = other->ns;
   struct history *copy = history_copy(history);
   struct event_times times = {.name = "", .history = copy, .order = ORDER_OF_MERGED_LINES};
   uint32_t *owners = history_events(history);
   copy->format = history->format;
-  copy->sessionless_line = history->sessionless_line;
+  copy->sessionless_line = other->processes ? 0 : history->sessionless_line;
+  for (size_t i = 0; other->processes && i < history->count; i++)
+    copy->operations[i].process = other->processes[i];
   for (uint32_t event = 0; event < history->event_count; event++) {
     const int64_t invoked_ns = other_ns[history->operations[owners[event] / 2].invoke_event];
     event_times_add(&times, (struct timed_event){time_of_integer(MAX(other_ns[event], invoked_ns), UNIT_NS),

@@ -32,9 +32,11 @@ struct event_times {
   size_t count, capacity;
   enum event_order order;
   enum time_unit given_unit; /* From the flag or the header */
-  bool has_indexes;          /* Assay and Jepsen number their lines, and define the unit. */
+  bool has_indexes;
+  bool has_format_unit; /* The file is Jepsen's, which counts nanoseconds. */
   bool must_not_decrease;
   const char *member;  /* The name of the times in the file, or NULL for "time" */
+  const char *mixture; /* Set by the conversion: why the times cannot be compared with each other, or NULL */
   int64_t rounding_ns; /* Set by the conversion: how far a time that follows from a duration may be off */
   struct error *error;
 };
@@ -52,8 +54,8 @@ int event_times_sort(struct event_times *times);    /* sort.c */
 
 /* Returns ERR_BAD_INPUT with a problem in the event's line. */
 int event_times_defect(const struct event_times *times, const struct timed_event *event, const char *problem);
-/* Makes the recorded times the history's `other_times`. Call it while the events have the history's order. */
-void event_times_keep_doubt(const struct event_times *times, const char *refusal);
+/* Returns the recorded times, in memory of the history. Call it while the events have the history's order. */
+struct other_times *event_times_recorded(const struct event_times *times, const char *refusal);
 
 static inline bool event_is_invocation(const struct timed_event *event) {
   return event->owner % 2 == 0;

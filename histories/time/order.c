@@ -98,24 +98,28 @@ int event_times_compare(struct event_times *times) {
       &advice, ERR_BAD_INPUT,
       "if the file joins the logs of clients that read one clock, pass --merge-by-time; if the order of its lines is right, pass --member %s=" NAME_IGNORED,
       shell_word(times->member ?: "time"));
+  if (times->mixture)
+    error_set(&advice, ERR_BAD_INPUT, "%s", times->mixture);
   if (times->must_not_decrease || depth_ns(falls.unexplained) > falls.span_ns / LONG_PART ||
       (!falls.is_interleaved && !falls.is_disturbed && (falls.count >= MANY_FALLS || is_long)))
     return error_set(times->error, ERR_BAD_INPUT,
                      "%s:%" PRIu32 ": this time is earlier than that of line %" PRIu32 "; %s", times->name,
                      fall.to->line, fall.from->line, advice.message);
-  if (falls.unexplained.from)
+  /* Without invocations, there is no second order to check. */
+  if (falls.unexplained.from && times->history->lacks_invocations)
     warnings_add(&times->history->warnings, WARNING_DOUBTFUL_ORDER,
                  "%s:%" PRIu32 ": this time is earlier than that of line %" PRIu32
                  ", so the order of the lines may be wrong",
                  times->name, fall.to->line, fall.from->line);
+  const double lag_ns = clock_longest_ns(&times->history->clock, (double)depth_ns(falls.longest));
   const bool is_lag = falls.is_interleaved && !falls.unexplained.from &&
-                      (!falls.takes_time || (!is_long && depth_ns(falls.longest) <= LONG_LAG_NS));
+                      (!falls.takes_time || (!is_long && lag_ns <= (double)LONG_LAG_NS));
   if (is_lag || times->history->lacks_invocations)
     return 0;
   error_set(&refusal, ERR_BAD_INPUT,
             "line %" PRIu32 " has an earlier time than line %" PRIu32
             ", and the verdict may depend on which order is right; %s",
             fall.to->line, fall.from->line, advice.message);
-  event_times_keep_doubt(times, refusal.message);
+  times->history->other_times = event_times_recorded(times, refusal.message);
   return 0;
 }

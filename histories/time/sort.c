@@ -248,6 +248,25 @@ static void renumber(const struct event_times *times) {
   free(places);
 }
 
+/* A process that waits for each response has its operations in order, even within one tick. */
+static void keep_process_order(const struct event_times *times, const struct timed_event *overlap) {
+  struct history *history = times->history;
+  struct error refusal;
+  error_set(
+      &refusal, ERR_BAD_INPUT,
+      "line %" PRIu32
+      ": this operation begins when another one of its process ends, and the history is invalid if "
+      "they happened in that order, as --consistency ordered-sequential shows; record finer times, or give the "
+      "process the role " NAME_IGNORED " with --member if they may be concurrent",
+      overlap->line);
+  struct other_times *order = event_times_recorded(times, refusal.message);
+  int64_t *processes = history_allocate(history, history->count * sizeof *processes);
+  for (size_t i = 0; i < history->count; i++)
+    processes[i] = history->operations[i].process;
+  order->processes = processes;
+  history->process_order = order;
+}
+
 static int assign_spares(struct event_sorter *sorter) {
   const struct event_times *times = sorter->times;
   const struct timed_event *overlap = NULL, *of_lock = NULL;
@@ -267,8 +286,12 @@ static int assign_spares(struct event_sorter *sorter) {
     } else if (operation->process != NO_PROCESS && !use->is_busy) {
       use->is_busy = true;
     } else {
-      if (!overlap && operation->process != NO_PROCESS)
+      if (!overlap && operation->process != NO_PROCESS) {
         overlap = event;
+        if (times->order == ORDER_OF_RECORDS && sorter->most_chains == 0 && times->rounding_ns <= 1 &&
+            times->history->format != FORMAT_ETCD)
+          keep_process_order(times, overlap);
+      }
       if (!of_lock && operation->arguments->kind == OPERATION_CALL &&
           has_word(" acquire release ", operation->arguments->function))
         of_lock = event;

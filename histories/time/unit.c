@@ -4,19 +4,12 @@
 #include <math.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <time.h>
 
 #include "histories/time/event_times.h"
 
 #define DAY_S INT64_C(86400)
-#define YEAR_S (365 * DAY_S)
 #define YEAR_2010_S INT64_C(1262304000)
 #define YEAR_2100_S INT64_C(4102444800)
-/* The plausible durations of a typical operation over a network */
-#define FASTEST_NS 2e4
-#define SLOW_NS 2.5e8
-#define SLOWEST_NS 6e10
-#define SAMPLES 256u
 
 static bool is_plain(const struct written_time *time) {
   return time->form == TIME_NUMBER && time->unit == UNIT_NONE;
@@ -50,11 +43,8 @@ struct time_survey {
   unsigned forms, named_units,
       date_units; /* Bit sets. The last has unit_as_date() of the plain numbers other than 0. */
   bool has_plain, has_plain_duration, has_stated_duration, has_guessed;
-  bool has_point, has_fraction,
-      has_fine_digits; /* Of plain numbers; the last if one is no multiple of 1000 */
-  struct number_range plain, named, dates_ns, of_day_ns;
-  bool takes_time; /* False if completions only repeat the number of their invocation */
-  double typical;  /* The median duration of an operation, in plain numbers */
+  bool has_fraction; /* Of plain numbers */
+  struct number_range plain, named, of_day_ns;
 };
 
 static void widen(struct number_range *range, double number) {
@@ -64,23 +54,16 @@ static void widen(struct number_range *range, double number) {
 static void survey_time(struct time_survey *survey, const struct written_time *time) {
   const double value = value_of(time);
   survey->has_guessed |= time->is_guessed;
-  if (is_plain(time)) {
-    survey->has_point |= time->has_point;
-    survey->has_fraction |= time->billionths != 0;
-  }
+  survey->has_fraction |= is_plain(time) && time->billionths != 0;
   if (time->is_duration) {
     *(is_plain(time) ? &survey->has_plain_duration : &survey->has_stated_duration) = true;
     return;
   }
   survey->forms |= 1u << time->form;
   if (is_plain(time)) {
-    const enum time_unit unit = unit_as_date(time->whole);
     survey->has_plain = true;
-    survey->has_fine_digits = survey->has_fine_digits || time->whole % 1000 != 0;
-    survey->date_units |= (unsigned)(value != 0) << unit;
+    survey->date_units |= (unsigned)(value != 0) << unit_as_date(time->whole);
     widen(&survey->plain, value);
-    if (unit != UNIT_NONE)
-      widen(&survey->dates_ns, value * size_of(unit));
   } else if (time->form == TIME_NUMBER) {
     survey->named_units |= 1u << time->unit;
     widen(&survey->named, value);
@@ -91,28 +74,10 @@ static void survey_time(struct time_survey *survey, const struct written_time *t
 
 static struct time_survey survey_of(const struct event_times *times) {
   const struct number_range none = {INFINITY, -INFINITY};
-  struct time_survey survey = {.plain = none, .named = none, .dates_ns = none, .of_day_ns = none};
-  const struct written_time *calls[SAMPLES] = {0};
-  double durations[SAMPLES] = {0};
-  size_t count = 0, shift = 0;
-  while (times->history->count >> shift >= SAMPLES)
-    shift++;
-  for (const struct timed_event *event = times->all; event < times->all + times->count; event++) {
-    const struct written_time *time = &event->time;
-    const size_t position = event->owner / 2, sample = position >> shift;
-    if (event->owner == OF_NEMESIS || !time_has_value(time))
-      continue;
-    survey_time(&survey, time);
-    if (sample << shift != position || !is_plain(time) || !event_needs_time(times, event))
-      continue;
-    if (event_is_invocation(event))
-      calls[sample] = time;
-    else if (calls[sample])
-      durations[count++] = value_of(time) - value_of(calls[sample]);
-  }
-  qsort(durations, count, sizeof *durations, compare_double);
-  survey.typical = durations[count / 2];
-  survey.takes_time = count > 0 && durations[count - 1] > 0;
+  struct time_survey survey = {.plain = none, .named = none, .of_day_ns = none};
+  for (const struct timed_event *event = times->all; event < times->all + times->count; event++)
+    if (event->owner != OF_NEMESIS && time_has_value(&event->time))
+      survey_time(&survey, &event->time);
   return survey;
 }
 
@@ -126,11 +91,24 @@ static enum time_unit finest_of(unsigned units) {
 }
 
 static bool are_dates(const struct time_survey *survey) {
-  if (survey->date_units == 0 || finest_of(survey->date_units) == UNIT_NONE ||
-      survey->dates_ns.most - survey->dates_ns.least > (double)(YEAR_S * NS_PER_S))
-    return false;
-  return has_several(survey->date_units) ||
-         survey->typical * size_of(finest_of(survey->date_units)) < SLOWEST_NS;
+  return survey->date_units != 0 && finest_of(survey->date_units) != UNIT_NONE;
+}
+
+/* Returns false if each completion only repeats the number of its invocation. */
+static bool takes_time(const struct event_times *times) {
+  double *calls = xcalloc(times->history->count + 1, sizeof *calls);
+  bool is_found = false;
+  for (const struct timed_event *event = times->all; event < times->all + times->count && !is_found;
+       event++) {
+    if (!time_has_value(&event->time) || !event_needs_time(times, event))
+      continue;
+    if (event_is_invocation(event))
+      calls[event->owner / 2] = value_of(&event->time);
+    else
+      is_found = value_of(&event->time) > calls[event->owner / 2];
+  }
+  free(calls);
+  return is_found;
 }
 
 /* A member such as "t" or "ts" may also be a thread, or the version of a value. Returns true if the guessed
@@ -143,62 +121,13 @@ static bool guesses_are_times(const struct event_times *times, const struct time
       balance += time_has_value(&event->time) ? event->time.is_guessed : -1;
       has_nonzero |= value_of(&event->time) != 0;
     }
-  return balance > 0 && has_nonzero && (!survey->has_plain || survey->takes_time || are_dates(survey));
+  return balance > 0 && has_nonzero && (!survey->has_plain || are_dates(survey) || takes_time(times));
 }
 
 /* ---- The unit ---- */
 
 static struct history_clock certainly(enum time_unit unit, enum unit_source source) {
   return (struct history_clock){.source = source, .unit = unit, .finest = unit, .coarsest = unit};
-}
-
-/* A clock that counts nanoseconds from the start of its machine looks like Unix microseconds after 15 days.
- */
-static struct history_clock clock_of_dates(const struct event_times *times,
-                                           const struct time_survey *survey) {
-  struct history_clock clock = certainly(finest_of(survey->date_units), UNIT_OF_DATES);
-  if (survey->typical < FASTEST_NS || survey->has_fraction || has_several(survey->date_units))
-    return clock;
-  if (times->has_indexes && times->history->header.data)
-    return certainly(UNIT_NS, UNIT_OF_FORMAT);
-  const bool is_in_future = survey->dates_ns.least > 1e9 * (double)(time(NULL) + YEAR_S),
-             is_suspect = times->history->header.data || survey->typical * size_of(clock.unit) >= SLOW_NS;
-  if (is_in_future || (is_suspect && survey->has_fine_digits))
-    clock.unit = clock.finest = UNIT_NS;
-  return clock;
-}
-
-/* Fractions are usually seconds, but JavaScript counts milliseconds. */
-static struct history_clock clock_of_fractions(const struct time_survey *survey, enum time_unit largest) {
-  struct history_clock clock = certainly(largest, UNIT_ASSUMED);
-  const bool is_brief =
-      largest == UNIT_S && survey->plain.most - survey->plain.least < (survey->typical <= 1 ? 1000 : 100);
-  while (!is_brief && clock.finest > UNIT_NS && survey->typical * size_of(clock.finest - 1) >= FASTEST_NS)
-    clock.finest--;
-  if (survey->plain.least > 40000 && survey->plain.most < 73000 &&
-      survey->plain.most - survey->plain.least < 0.1)
-    clock.defect =
-        "these may be the days of a spreadsheet; save them as dates, confirm seconds with --time-unit s";
-  return clock;
-}
-
-static struct history_clock clock_of_integers(const struct event_times *times,
-                                              const struct time_survey *survey, enum time_unit largest) {
-  const double span = survey->plain.most - survey->plain.least;
-  const bool is_defined = times->has_indexes || times->history->header.data;
-  struct history_clock clock = certainly(UNIT_NS, is_defined ? UNIT_OF_FORMAT : UNIT_ASSUMED);
-  /* This century as yyyyMMddHHmmssSSS, and in the ticks of Windows and of .NET */
-  static const struct number_range other_dates[] = {
-      {2.01e16, 2.1e16}, {1.29e17, 1.58e17}, {6.33e17, 6.63e17}};
-  for (size_t i = 0; i < ARRAY_SIZE(other_dates) && !is_defined; i++)
-    if (survey->plain.least > other_dates[i].least && survey->plain.most < other_dates[i].most)
-      clock.coarsest = UNIT_MS;
-  if (survey->typical >= (is_defined ? FASTEST_NS : 1e6) ||
-      (span >= 1e9 && MAX(survey->typical, span / (double)times->count) >= FASTEST_NS))
-    return clock;
-  while (clock.coarsest < largest && survey->typical * size_of(clock.coarsest + 1) < SLOWEST_NS)
-    clock.coarsest++;
-  return clock;
 }
 
 static double magnitude_of(struct number_range range) {
@@ -216,25 +145,29 @@ static struct history_clock choose_clock(const struct event_times *times, const 
     return certainly(UNIT_NS, UNIT_OF_FORMAT);
   if (!survey->has_plain)
     return certainly(UNIT_NS, UNIT_STATED);
-  if (survey->named_units != 0 && !has_several(survey->named_units) &&
-      fabs(log10((magnitude_of(survey->plain) + 1) / (magnitude_of(survey->named) + 1))) < 1.5)
-    return certainly(finest_of(survey->named_units), UNIT_STATED); /* As in "start_ms" and "end" */
-  if (are_dates(survey))
-    return clock_of_dates(times, survey);
-  enum time_unit largest = UNIT_S;
-  while (largest > UNIT_NS && !fits(survey->plain, largest))
-    largest--;
-  /* Large whole numbers with a point are integers that passed through a float. */
-  if (survey->has_fraction || (survey->has_point && magnitude_of(survey->plain) < 1e6))
-    return clock_of_fractions(survey, largest);
-  return clock_of_integers(times, survey, largest);
+  /* Assay and Jepsen write whole nanoseconds, so a fraction shows another recorder. */
+  if ((times->has_format_unit || times->history->header.data) && !survey->has_fraction)
+    return certainly(UNIT_NS, UNIT_OF_FORMAT);
+  /* Unix times with a fraction, as from Python's time.time(), are a spelling of dates. */
+  if (are_dates(survey) && survey->has_fraction)
+    return certainly(finest_of(survey->date_units), UNIT_STATED);
+  /* Nothing names the unit. Whole numbers that look like Unix times cannot have a coarser one, but may count
+   * finer units since a machine started. */
+  struct history_clock clock = certainly(UNIT_NS, UNIT_UNKNOWN);
+  clock.coarsest = are_dates(survey) ? finest_of(survey->date_units) : UNIT_S;
+  /* Nanoseconds would drop the fractions, and with them the order of the events. */
+  while (survey->has_fraction && clock.unit < clock.coarsest && fits(survey->plain, clock.unit + 1))
+    clock.unit++;
+  return clock;
 }
 
 /* Returns why the times cannot be compared with each other, or NULL. */
 static const char *find_mixture(const struct event_times *times, const struct time_survey *survey) {
   const struct history_clock *clock = &times->history->clock;
   const bool is_known =
-      clock->source == UNIT_STATED || (clock->source == UNIT_OF_DATES && !clock_is_doubtful(clock));
+      clock->source == UNIT_STATED || (clock->source == UNIT_UNKNOWN && !clock_is_doubtful(clock));
+  if (are_dates(survey) && has_several(survey->date_units) && times->given_unit == UNIT_NONE)
+    return "the times are Unix times in different units; write all in one, or give each member its unit, as in start_ms";
   if (has_several(survey->forms) && (survey->forms & (1u << TIME_OF_DAY | 1u << TIME_LOCAL_DATE)))
     return "some times lack a date or a time zone, so they cannot be compared with the others; write all in one form";
   if (survey->has_plain_duration &&
@@ -271,8 +204,6 @@ static bool correct_names(struct event_times *times, const struct time_survey *s
 static bool convert(struct written_time *time, const struct history_clock *clock,
                     const struct time_survey *survey) {
   const int64_t noon_ns = DAY_S / 2 * NS_PER_S;
-  if (time->unit == UNIT_NONE && clock->source == UNIT_OF_DATES && has_several(survey->date_units))
-    time->unit = (uint8_t)unit_as_date(time->whole);
   time->unit = time->unit ?: (uint8_t)clock->unit;
   if (time->form == TIME_OF_DAY && !time->is_duration && time->whole < noon_ns &&
       survey->of_day_ns.most - survey->of_day_ns.least > 1.9 * (double)noon_ns)
@@ -332,7 +263,7 @@ int event_times_convert(struct event_times *times) {
   const char *mixture = find_mixture(times, &survey);
   if (mixture && times->order != ORDER_OF_LINES)
     return event_times_defect(times, times->all, mixture);
-  clock->defect = mixture ?: clock->defect;
+  clock->defect = times->mixture = mixture;
   clock->defect_line = times->all->line;
   clock->tick_ns = survey.forms != 0 ? NS_PER_S : 0;
   for (struct timed_event *event = times->all; event < times->all + times->count; event++) {

@@ -89,7 +89,7 @@ void assay_initial(struct assay_history *history, const char *value);
 struct assay_history *assay_history_record(const char *path, const char *model, char *message, size_t size);
 
 /* Checks any history as assay_check() does, and frees it. Returns 0 if it is linearizable, 1 if it is not, 2
- * if the verdict is unknown or no operation returned a result, and 3 if it cannot be checked, for example
+ * if the verdict is unknown or the history shows too little, and 3 if it cannot be checked, for example
  * because calls were out of order or the disk was full. Unless `report` is NULL, it receives a text with the
  * verdict and any contradicting operations, which the caller must free(). To discard a history without
  * checking it, call assay_history_free() instead. */

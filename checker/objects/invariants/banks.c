@@ -253,7 +253,8 @@ struct part_verdict check_bank_reads(struct invariant_check *check, const struct
   }
   if (count > 0 && !changes)
     invariants_warn(
-        check, WARNING_NOTHING_OBSERVED, &part->calls[reads[0]],
+        check, warning_gap_if(!history_is_example(check->history), WARNING_NOTHING_OBSERVED),
+        &part->calls[reads[0]],
         "no read has other balances than this one, so no transfer was observed and the verdict says little");
   check->counts.reads += count;
   check->bank_total = bank.expected;

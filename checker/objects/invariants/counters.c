@@ -22,6 +22,7 @@ struct open_read {
 struct wrong_read {
   const struct call *read, *earlier; /* `earlier` is a read that it contradicts, or NULL. */
   struct total_range bounds;
+  bool is_early; /* It is not final, but no delay explains it. */
 };
 
 struct counter_check {
@@ -55,14 +56,8 @@ static bool is_possible_total(struct counter_check *counter, total value) {
 /* An add of unknown outcome may take effect between two final reads, but not after a read has shown it. */
 static const struct call *find_contradicted(const struct counter_check *counter, const struct open_read *open,
                                             total value) {
-  assert(counter->top);
-  if (open->peak && counter->begun.down == 0 && value < open->peak->numbers.observed) {
-    if (value < counter->top->numbers.observed)
-      return open->peak;
-    invariants_warn(
-        counter->check, WARNING_IMPOSSIBLE_READ, open->peak,
-        "this read is above the final reads, so an add of unknown outcome was visible and then undone");
-  }
+  if (open->peak && counter->begun.down == 0 && value < open->peak->numbers.observed)
+    return open->peak;
   if (open->highest && value - open->highest->numbers.observed < counter->optional.down)
     return open->highest;
   return open->lowest && value - open->lowest->numbers.observed > counter->optional.up ? open->lowest : NULL;
@@ -80,15 +75,24 @@ static void remember_final(struct counter_check *counter, const struct call *rea
                     "have taken effect between them");
 }
 
+static void refute(struct counter_check *counter, struct wrong_read wrong) {
+  counter->check->counts.wrong_reads++;
+  if (counter->verdict == VERDICT_INVALID)
+    return;
+  counter->verdict = VERDICT_INVALID;
+  counter->wrong = wrong;
+}
+
 static void complete_read(struct counter_check *counter, const struct open_read *open) {
   const struct call *read = &counter->part->calls[open->call], *earlier = NULL;
   const total value = read->numbers.observed, initial = counter->initial;
   const struct sums begun = counter->begun;
   counter->check->counts.reads++;
   if (!open->is_judged) {
-    if (!is_within((struct total_range){initial + begun.down, initial + begun.up}, value))
-      invariants_warn(counter->check, WARNING_IMPOSSIBLE_READ, read,
-                      "no delay explains the total that this read returned, but only final reads are judged");
+    /* It may lack any add, but it cannot show one that had not begun. */
+    const struct total_range delayed = {initial + begun.down, initial + begun.up};
+    if (!is_within(delayed, value))
+      refute(counter, (struct wrong_read){read, NULL, delayed, true});
     else if (!counter->now.peak || value > counter->now.peak->numbers.observed)
       counter->now.peak = read;
     return;
@@ -102,13 +106,10 @@ static void complete_read(struct counter_check *counter, const struct open_read 
     if (is_right)
       remember_final(counter, read);
   }
-  counter->check->counts.wrong_reads += !is_right;
   if (counter->verdict == VERDICT_VACUOUS)
     counter->verdict = VERDICT_VALID;
-  if (is_right || counter->verdict == VERDICT_INVALID)
-    return;
-  counter->verdict = VERDICT_INVALID;
-  counter->wrong = (struct wrong_read){read, earlier, bounds};
+  if (!is_right)
+    refute(counter, (struct wrong_read){read, earlier, bounds});
 }
 
 /* Visits the invocations and the completions in their order. */
@@ -149,6 +150,8 @@ static void take_events(struct counter_check *counter) {
 static enum anomaly anomaly_of(const struct counter_check *counter) {
   if (counter->verdict != VERDICT_INVALID)
     return ANOMALY_NONE;
+  if (counter->wrong.is_early)
+    return ANOMALY_WRONG_TOTAL;
   if (counter->now.highest) /* Another final read is right. */
     return ANOMALY_DIVERGENCE;
   /* With negative amounts, a low total may also be due to a repeated add. */
@@ -194,6 +197,13 @@ static void name_read(struct reason *reason, const char *before, const struct ca
 
 static void explain(const struct counter_check *counter, struct reason *reason) {
   const struct wrong_read wrong = counter->wrong;
+  if (wrong.is_early) {
+    name_read(reason, "", wrong.read, REASON_CONTRADICTED);
+    reason_append(reason, ", which no delay explains: the adds that had begun allow only %s to %s",
+                  total_text(wrong.bounds.low).text, total_text(wrong.bounds.high).text);
+    include_adds(counter, reason);
+    return;
+  }
   const struct call *other = wrong.earlier ? counter->top : counter->now.highest;
   name_read(reason, counter->top ? "the final " : "", wrong.read, REASON_CONTRADICTED);
   if (wrong.earlier)

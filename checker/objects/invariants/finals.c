@@ -11,8 +11,7 @@ static uint64_t reader_of(const struct history *history, const struct operation 
 
 struct final_reads final_reads_make(const struct history *history) {
   struct final_reads finals = {.are_marked = history->conventions.is_of_run,
-                               .has_durations = history_is_timed(history) && !history->clock.defect &&
-                                                !clock_is_doubtful(&history->clock)};
+                               .has_durations = history_is_timed(history) && !history->clock.defect};
   struct key_table answered = {0}; /* By reader and object. Only the last try counts. */
   for (size_t i = history->count; i-- > 0;) {
     const struct operation *at = &history->operations[i];
@@ -63,9 +62,13 @@ static uint32_t find_quiet_start(struct final_reads *finals, const struct histor
   return last ? COUNT_WHILE(i, part->count, part->calls[i].invoke <= last_event) : part->given;
 }
 
-/* The load may end with a read. If the test then waits and reads elsewhere, that one was not final. */
-static bool precedes_pause(const struct final_reads *finals, int64_t read_ns, int64_t end_ns) {
-  return finals->has_durations && end_ns - read_ns >= FINAL_PAUSE_NS &&
+/* The load may end with a read. If the test then waits and reads elsewhere, that one was not final. With a
+ * doubtful unit, any time that may be a pause is one: a missing final read is a gap, and not a false alarm.
+ */
+static bool precedes_pause(const struct final_reads *finals, const struct history *history, int64_t read_ns,
+                           int64_t end_ns) {
+  return finals->has_durations &&
+         clock_longest_ns(&history->clock, (double)(end_ns - read_ns)) >= (double)FINAL_PAUSE_NS &&
          read_ns - finals->quiet_since_ns < (end_ns - finals->quiet_since_ns) / 10;
 }
 
@@ -87,7 +90,8 @@ static void infer(struct final_reads *finals, const struct history *history, con
   for (uint32_t i = start; i < part->count; i++) {
     const struct operation *read = &history->operations[part->calls[i].operation];
     if (read->outcome == OUTCOME_OK && key_table_find(&last_reads, reader_of(history, read)) == i &&
-        !was_tried_again(finals, history, read) && !precedes_pause(finals, read->invoke_time_ns, end_ns))
+        !was_tried_again(finals, history, read) &&
+        !precedes_pause(finals, history, read->invoke_time_ns, end_ns))
       add_final(finals, i);
   }
   key_table_free(&last_reads);
@@ -113,6 +117,9 @@ bool final_reads_omit_reader(const struct final_reads *finals, const struct hist
                              const struct object_calls *part) {
   struct key_table awaited = {0}; /* For each reader: 0 while it lacks a final read */
   uint32_t lacking = 0;
+  /* Where the final reads name their nodes, a process does not stand for one. */
+  const bool names_nodes =
+      finals->count > 0 && history->operations[part->calls[finals->calls[0]].operation].node != NO_NODE;
   for (uint32_t i = part->given, next_final = 0; i < part->count; i++) {
     const struct call *call = &part->calls[i];
     const struct operation *operation = &history->operations[call->operation];
@@ -123,7 +130,7 @@ bool final_reads_omit_reader(const struct final_reads *finals, const struct hist
      */
     const bool is_done = is_final || (!has_node && call->outcome == OUTCOME_INFO),
                needs_final = call->effect == EFFECT_NONE && call->outcome == OUTCOME_OK &&
-                             (has_node || !finals->are_marked);
+                             (has_node || !(finals->are_marked || names_nodes));
     if (!is_done && !needs_final)
       continue;
     uint32_t *state = key_table_place(&awaited, reader_of(history, operation));

@@ -49,8 +49,9 @@ static void describe_counter(const struct invariant_check *check, struct bytes *
                         " outside the sums of the acknowledged and the attempted adds.",
                         counts->reads, plural(counts->reads), counts->wrong_reads);
   else
-    bytes_append_format(text, "Of %" PRIu32 " final read%s: %" PRIu32 " wrong. Other reads were not checked.",
-                        counts->final_reads, plural(counts->final_reads), counts->wrong_reads);
+    bytes_append_format(
+        text, "Of %" PRIu32 " read%s, %" PRIu32 " of them final: %" PRIu32 " wrong. The others may lag.",
+        counts->reads, plural(counts->reads), counts->final_reads, counts->wrong_reads);
 }
 
 static void describe_bank(const struct invariant_check *check, struct bytes *text) {
@@ -99,9 +100,9 @@ static void add_warnings(const struct invariant_check *check, struct warnings *w
         warnings, WARNING_UNCONFIRMED_CONVERGENCE,
         "a node or process that read earlier has no final read, so it may not have converged; wait after the last add, and then read at every node");
   if (unread > 0)
-    warnings_add(warnings, WARNING_UNREAD_WRITES,
-                 "%" PRIu32 " key%s had writes but no read that this level can check", unread,
-                 plural(unread));
+    warnings_add(
+        warnings, warning_gap_if(is_much_of(unread, check->objects->part_count), WARNING_UNREAD_WRITES),
+        "%" PRIu32 " key%s had writes but no read that this level can check", unread, plural(unread));
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++) {
     const enum returns meaning = check->objects->meaning.results[function].meaning;
     if (meaning == RETURNS_CHANGED || meaning == RETURNS_PREVIOUS ||

@@ -86,7 +86,8 @@ static void add_arguments(const struct history *history, const struct objects *o
 
 /* Warns if no result can have refuted a write. An empty cell of a table is null, so a column that lacks all
  * results is noticed only here. */
-static void add_unobserved(const struct objects *objects, struct warnings *warnings) {
+static void add_unobserved(const struct history *history, const struct objects *objects,
+                           struct warnings *warnings) {
   const struct text nothing = text_of(objects->model->entry->kind == OBJECT_COUNTER ? "0" : "[]");
   bool has_write = false, may_have_write = false, has_condition = false, has_read = false, has_data = false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
@@ -106,13 +107,14 @@ static void add_unobserved(const struct objects *objects, struct warnings *warni
     if (may_have_write && has_data)
       return;
   }
+  const enum warning_code code = warning_gap_if(!history_is_example(history), WARNING_NOTHING_OBSERVED);
   if (has_write && has_read)
-    warnings_add(warnings, WARNING_NOTHING_OBSERVED,
+    warnings_add(warnings, code,
                  "every read returned null, 0 or an empty object, so the verdict says little");
   else if (has_read)
-    warnings_add(warnings, WARNING_NOTHING_OBSERVED, "no write succeeded, so the verdict says little");
+    warnings_add(warnings, code, "no write succeeded, so the verdict says little");
   else if (has_write && !has_condition)
-    warnings_add(warnings, WARNING_NOTHING_OBSERVED,
+    warnings_add(warnings, code,
                  "no read succeeded and no result of a write was checked, so the verdict says little");
 }
 
@@ -127,7 +129,8 @@ static void add_drains(const struct history *history, const struct objects *obje
     if (result.data &&
         (*result.data == '[' || (*result.data == '"' && isalpha((unsigned char)result.data[1]))))
       continue;
-    warnings_add(warnings, WARNING_UNDELIVERED_ITEMS,
+    /* The items that this leaves undelivered are the gap (unseen.c). */
+    warnings_add(warnings, warning_gap_if(false, WARNING_UNDELIVERED_ITEMS),
                  "index %" PRIu64 ": the drain returned no list, so it may have taken any items and no loss "
                  "before it can be found; record its items as a list",
                  drain->invoke_index);
@@ -186,14 +189,16 @@ static bool has_session(const struct objects *objects) {
   return found;
 }
 
-static void add_for_level(struct consistency consistency, const struct objects *objects,
+static void add_for_level(const struct history *history, const struct objects *objects,
                           struct warnings *warnings) {
+  const struct consistency consistency = history->conventions.consistency;
+  const enum warning_code code = warning_gap_if(!history_is_example(history), WARNING_UNTESTED_LEVEL);
   if (consistency.level == CONSISTENCY_WRITES && !has_checked_write(objects))
     warnings_add(
-        warnings, WARNING_UNTESTED_LEVEL,
+        warnings, code,
         "no write depends on the state, as a cas does, so any such history passes the level writes; stale:TIME checks the reads too");
   if (consistency_has_sessions(consistency) && !has_session(objects))
-    warnings_add(warnings, WARNING_UNTESTED_LEVEL,
+    warnings_add(warnings, code,
                  "no process has two operations on one key, so the order within processes was not tested");
 }
 
@@ -202,13 +207,13 @@ void caveats_add(const struct history *history, const struct objects *objects, s
     return;
   if (objects->has_failures)
     add_failures(history, objects->model, warnings);
-  add_for_level(history->conventions.consistency, objects, warnings);
+  add_for_level(history, objects, warnings);
   if (objects->has_failures && history->conventions.is_of_library) /* Others get both readings. */
     add_failed_reads(history, warnings);
   caveats_add_results(history, objects, warnings);
   if (history->conventions.consistency.level != CONSISTENCY_WRITES &&
       objects->model->entry->kind != OBJECT_IDS)
-    add_unobserved(objects, warnings);
+    add_unobserved(history, objects, warnings);
   unseen_add_warnings(history, objects, warnings);
   if (history->keys != KEYS_NONE)
     add_arguments(history, objects, warnings);

@@ -12,6 +12,14 @@ static uint64_t index_of(const struct doubted *doubted, const struct call *call)
 
 /* ---- Members ---- */
 
+/* An id that only some functions return, such as that of a message, is not a key. */
+static bool may_be_receipts(const struct history *history, const struct member_candidate *candidate) {
+  for (size_t i = 0; i < history->count && !candidate->is_likely; i++)
+    if (!candidate->values[i].data && history->operations[i].outcome == OUTCOME_OK)
+      return true;
+  return false;
+}
+
 static bool may_matter(const struct doubted *doubted, const struct member_candidate *candidate) {
   const struct conventions *conventions = &doubted->history->conventions;
   const enum verdict verdict = doubted->verdict;
@@ -22,9 +30,12 @@ static bool may_matter(const struct doubted *doubted, const struct member_candid
     return verdict != VERDICT_UNKNOWN && conventions->consistency.level == CONSISTENCY_EVENTUAL;
   case CANDIDATE_PROCESS:
     return false;
+  case CANDIDATE_KEY: /* A store that mixes up its keys looks like one correct register. */
+    return !doubted->objects->meaning.keys_in_values &&
+           (verdict == VERDICT_INVALID ||
+            (verdict == VERDICT_VALID && !may_be_receipts(doubted->history, candidate)));
   default:
-    return !(candidate->kind == CANDIDATE_KEY && doubted->objects->meaning.keys_in_values) &&
-           (verdict == VERDICT_INVALID || (verdict == VERDICT_VALID && candidate->is_likely));
+    return (verdict == VERDICT_INVALID || (verdict == VERDICT_VALID && candidate->is_likely));
   }
 }
 
@@ -75,6 +86,8 @@ static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *do
     return false;
   doubt->other = history_copy(doubted->history);
   doubt->other->keys = KEYS_IN_VALUES;
+  /* A read of one key that returns the pair of another is malformed in that reading, and so not a pass. */
+  doubt->has_doubts = doubted->verdict == VERDICT_VALID && doubt->is_better && !is_lock;
   error_set(&doubt->refusal, ERR_BAD_INPUT,
             "index %" PRIu64
             ": the verdict depends on whether %s names a key; choose with --keys in-values or --keys none",
@@ -330,53 +343,100 @@ static bool doubt_holders(const struct doubted *doubted, struct doubt *doubt) {
   return false;
 }
 
-enum shape { SHAPE_NONE = 0, SHAPE_SCALAR = 1, SHAPE_LIST = 2, SHAPE_OBJECT = 4 };
+enum shape { SHAPE_NULL = 1, SHAPE_SCALAR = 2, SHAPE_LIST = 4, SHAPE_OBJECT = 8 };
 
 static enum shape shape_of(const struct objects *objects, uint32_t atom) {
   const char first = *objects_json(objects, atom).data;
   if (atom == ATOM_NULL)
-    return SHAPE_NONE;
+    return SHAPE_NULL;
   if (first == '[')
     return SHAPE_LIST;
   return first == '{' ? SHAPE_OBJECT : SHAPE_SCALAR;
 }
 
-/* No read returns the kind of value that is written, as when numbers are written and lists are read. */
-static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
-  const struct objects *objects = doubted->objects;
-  const struct call *read = NULL;
-  unsigned written_shapes = 0, read_shapes = 0;
-  uint32_t written = ATOM_NULL;
-  if (doubted->history->model.data || objects->model->entry->has_versions)
+/* Only a set, a queue or a stack has these functions, whereas "add", "write" and "put" have many meanings. */
+static bool names_model(const struct history *history) {
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (has_word(" " BROADCAST_FUNCTION " contains enqueue dequeue drain push pop ", at->arguments->function))
+      return true;
+  return false;
+}
+
+static bool is_guess(const struct doubted *doubted) {
+  return !doubted->history->model.data && !doubted->history->conventions.is_of_library &&
+         !names_model(doubted->history);
+}
+
+/* Reads alone suggest a register, but all that they return may be an empty set or a counter at 0. */
+static bool doubt_only_reads(const struct doubted *doubted, struct doubt *doubt) {
+  const struct history *history = doubted->history;
+  if (!is_guess(doubted) || doubted->objects->parts[0].given > 0)
     return false;
-  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
-    written = written ?: written_by(objects, call);
-    written_shapes |= shape_of(objects, written_by(objects, call));
-    uint32_t seen = call->output.atom;
-    if (objects->model->entry->kind == OBJECT_SET)
-      seen = atoms_length(&objects->atoms, call->output) > 0 ? atoms_items(&objects->atoms, call->output)[0]
-                                                             : ATOM_NULL;
-    if (function_forms[objects_function(objects, call)].result != RESULT_VALUE || seen == ATOM_NULL)
-      continue;
-    read = read ? read : call;
-    read_shapes |= shape_of(objects, seen);
-  }
-  if (!read || written_shapes == 0 || (written_shapes & read_shapes) != 0)
-    return false;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++)
+    if (!function_answers(at->arguments->function))
+      return false;
+  for (size_t i = 0; i < doubted->objects->call_count; i++)
+    if (!has_word(" null 0 [] {} ", objects_json(doubted->objects, doubted->objects->calls[i].output.atom)))
+      return false;
   error_set(
       &doubt->refusal, ERR_BAD_INPUT,
-      "index %" PRIu64 ": the functions suggest the model %s, but values such as %s are written, and all "
-      "results are of another kind, such as %s; no model supports that, unless --model %s is right after all",
-      index_of(doubted, read), objects->model->entry->name, excerpt_of(objects_json(objects, written)).text,
-      excerpt_of(objects_json(objects, read->output.atom)).text, objects->model->entry->name);
+      "the history has only reads of empty objects, which do not show its model; record the writes, or pass --model");
+  return true;
+}
+
+/* Returns true if a set was read with an element of another kind than any that was added, such as the null of
+ * an empty slot. */
+static bool has_other_shape(const struct objects *objects, const struct call *read, unsigned written_shapes) {
+  const uint32_t count = atoms_length(&objects->atoms, read->output);
+  for (uint32_t i = 0; i < count; i++)
+    if (!(written_shapes & shape_of(objects, atoms_items(&objects->atoms, read->output)[i])))
+      return true;
+  return false;
+}
+
+/* The reads do not return the kind of value that is written, as when numbers are written and lists are read.
+ */
+static bool doubt_shapes(const struct doubted *doubted, struct doubt *doubt) {
+  const struct objects *objects = doubted->objects;
+  const struct call *const end = objects->calls + objects->call_count, *read = NULL;
+  const bool is_set = objects->model->entry->kind == OBJECT_SET;
+  unsigned written_shapes = 0;
+  uint32_t written = ATOM_NULL;
+  if (!is_guess(doubted) || objects->model->entry->has_versions)
+    return false;
+  for (const struct call *call = objects->calls; call < end; call++) {
+    written = written ?: written_by(objects, call);
+    if (function_forms[objects_function(objects, call)].takes_value)
+      written_shapes |= shape_of(objects, written_by(objects, call));
+  }
+  for (const struct call *call = objects->calls; call < end && written != ATOM_NULL; call++) {
+    if (function_forms[objects_function(objects, call)].result != RESULT_VALUE ||
+        call->output.atom == ATOM_NULL)
+      continue;
+    if (is_set ? has_other_shape(objects, call, written_shapes)
+               : !(written_shapes & shape_of(objects, call->output.atom)))
+      read = read ?: call;
+    else if (!is_set) /* One value of the right kind confirms a register, and makes the others wrong results.
+                       */
+      return false;
+  }
+  if (!read)
+    return false;
+  error_set(&doubt->refusal, ERR_BAD_INPUT,
+            "index %" PRIu64
+            ": the functions suggest the model %s, but values such as %s are written, and the result "
+            "%s has another kind; no model supports that, unless --model %s is right after all",
+            index_of(doubted, read), objects->model->entry->name,
+            excerpt_of(objects_json(objects, written)).text,
+            excerpt_of(objects_json(objects, read->output.atom)).text, objects->model->entry->name);
   return true;
 }
 
 bool doubts_next(struct doubts *doubts, const struct history *history, const struct objects *objects,
                  enum verdict verdict, struct doubt *doubt) {
-  static doubt_finder *const of_invalid[] = {doubt_keys_in_values, doubt_versions,      doubt_empty,
-                                             doubt_shapes,         doubt_changed,       doubt_null_cas,
-                                             doubt_holders,        doubt_unknown_write, NULL};
+  static doubt_finder *const of_invalid[] = {
+      doubt_only_reads, doubt_keys_in_values, doubt_versions, doubt_empty,         doubt_shapes,
+      doubt_changed,    doubt_null_cas,       doubt_holders,  doubt_unknown_write, NULL};
   static doubt_finder *const of_invalid_numbers[] = {doubt_set, doubt_totals, doubt_conditional_puts, NULL};
   const struct doubted doubted = {history, objects, verdict};
   *doubt = (struct doubt){0};
@@ -402,6 +462,11 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   /* These come first, because they may remove a violation that would hide the effect of the others. */
   if (verdict != VERDICT_UNKNOWN && result_doubts_next(&doubts->result_kind, &doubted, doubt))
     return true;
+  /* A read's unused argument may be a key, with the same effect as an unused member. */
+  if (verdict == VERDICT_VALID && !objects->model->accumulates && doubts->kind++ == 0) {
+    *doubt = (struct doubt){0};
+    return doubt_keys_in_values(&doubted, doubt);
+  }
   while (verdict == VERDICT_INVALID && finders[doubts->kind]) {
     *doubt = (struct doubt){0};
     if (finders[doubts->kind++](&doubted, doubt))

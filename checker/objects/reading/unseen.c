@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* Returns true if a read got no result, and it is the last read or follows all acknowledged writes. */
 static bool has_failed_last_read(const struct history *history) {
@@ -26,41 +27,73 @@ static bool has_drain(const struct history *history) {
   return false;
 }
 
-/* Items may remain in a queue that nobody tried to drain. One that redelivers may always seem empty. */
+struct deliveries {
+  uint32_t acknowledged, undelivered, first; /* `first` is the operation that enqueued an undelivered item. */
+  uint32_t unexplained; /* Those of the undelivered that no dequeue of unknown outcome can have taken */
+  uint32_t overdue;     /* Those of the unexplained after which a consumer came back without an item */
+};
+
+/* `delivered_in` has `number` for each item that this queue delivered. */
+static void count_deliveries(const struct objects *objects, const struct object_calls *part, uint32_t number,
+                             uint32_t *delivered_in, struct deliveries *deliveries) {
+  const struct model_entry *model = objects->model->entry;
+  const struct call *begin = part->calls + part->given, *end = part->calls + part->count;
+  uint32_t unknown = 0, undelivered = 0, overdue = 0, last_miss = 0;
+  for (const struct call *call = begin; call < end; call++) {
+    if (!model->functions[call->function].removes)
+      continue;
+    const bool is_drain = objects->model->drain != 0 && call->function == objects->model->drain;
+    if (call->outcome == OUTCOME_OK)
+      delivered_in[call->output.atom] = number;
+    unknown += call->outcome == OUTCOME_INFO && !is_drain;
+    if (is_drain || call->outcome == OUTCOME_FAIL ||
+        (call->outcome == OUTCOME_OK && call->output.atom == ATOM_NULL))
+      last_miss = MAX(last_miss, call->invoke);
+  }
+  for (const struct call *call = begin; call < end; call++) {
+    if (model->functions[call->function].removes || call->outcome != OUTCOME_OK)
+      continue;
+    deliveries->acknowledged++;
+    if (delivered_in[call->input.atom] == number)
+      continue;
+    undelivered++;
+    overdue += call->complete < last_miss;
+    deliveries->first = MIN(deliveries->first, call->operation);
+  }
+  deliveries->undelivered += undelivered;
+  deliveries->unexplained += undelivered - MIN(undelivered, unknown);
+  deliveries->overdue += overdue - MIN(overdue, unknown);
+}
+
+/* Items may remain in a queue that no client tried to drain. One that redelivers may always seem empty. */
 static void add_undelivered(const struct history *history, const struct objects *objects,
                             struct warnings *warnings) {
   const struct model_entry *model = objects->model->entry;
-  const bool was_drained = has_drain(history);
-  if (!was_drained && !model->redelivers && !(objects->has_failures && has_failed_last_read(history)))
+  const bool was_drained = has_drain(history),
+             has_failed = objects->has_failures && has_failed_last_read(history);
+  if (!was_drained && !model->redelivers && !has_failed)
     return;
   uint32_t *delivered_in = xcalloc(objects->atoms.count, sizeof *delivered_in); /* The last part, plus 1 */
-  uint32_t acknowledged = 0, undelivered = 0, first = NO_OPERATION;
-  for (uint32_t number = 1; number <= objects->part_count; number++) {
-    const struct object_calls *part = &objects->parts[number - 1];
-    const struct call *begin = part->calls + part->given, *end = part->calls + part->count;
-    for (const struct call *call = begin; call < end; call++)
-      if (model->functions[call->function].removes && call->outcome == OUTCOME_OK)
-        delivered_in[call->output.atom] = number;
-    for (const struct call *call = begin; call < end; call++) {
-      if (model->functions[call->function].removes || call->outcome != OUTCOME_OK)
-        continue;
-      acknowledged++;
-      undelivered += delivered_in[call->input.atom] != number;
-      if (delivered_in[call->input.atom] != number && call->operation < first)
-        first = call->operation;
-    }
-  }
+  struct deliveries found = {.first = NO_OPERATION};
+  for (uint32_t number = 1; number <= objects->part_count; number++)
+    count_deliveries(objects, &objects->parts[number - 1], number, delivered_in, &found);
   free(delivered_in);
+  if (has_failed) /* The model has no call for a failure that it cannot check. */
+    found.overdue = found.unexplained;
+  /* A short backlog at the end is normal, as long as the consumers still got items. */
+  const bool is_gap = found.overdue > 0 ||
+                      (found.unexplained >= MANY_TRIES && is_much_of(found.unexplained, found.acknowledged));
   const char *advice = "if the last reads found nothing, record them with the error \"empty\"";
   if (was_drained)
     advice = "only a last drain that lists its items, and dequeues with known outcomes, can prove that";
   else if (model->redelivers)
     advice = "end the test with a drain, or mark its last dequeues as final";
-  if (undelivered > 0)
-    warnings_add(warnings, WARNING_UNDELIVERED_ITEMS,
+  if (found.undelivered > 0)
+    warnings_add(warnings, warning_gap_if(is_gap, WARNING_UNDELIVERED_ITEMS),
                  "index %" PRIu64 ": this item was never delivered (%" PRIu32 " of the %" PRIu32
                  " acknowledged ones), so it may be lost; %s",
-                 history->operations[first].invoke_index, undelivered, acknowledged, advice);
+                 history->operations[found.first].invoke_index, found.undelivered, found.acknowledged,
+                 advice);
 }
 
 /* ---- Sets and counters ---- */
@@ -69,8 +102,7 @@ static void add_undelivered(const struct history *history, const struct objects 
 static void add_unread(const struct history *history, const struct objects *objects,
                        struct warnings *warnings) {
   const bool is_counter = objects->model->entry->kind == OBJECT_COUNTER;
-  uint32_t acknowledged = 0, unread = 0, first = NO_OPERATION;
-  bool has_read = false;
+  uint32_t acknowledged = 0, unread = 0, first = NO_OPERATION, last_read_until = 0;
   for (const struct object_calls *part = objects->parts; part < objects->parts + objects->part_count;
        part++) {
     uint32_t read_until = 0; /* The end of the last read */
@@ -78,7 +110,7 @@ static void add_unread(const struct history *history, const struct objects *obje
       if (call->outcome == OUTCOME_OK && call->complete >= read_until &&
           (objects_function(objects, call) == FUNCTION_READ || (is_counter && call->effect == EFFECT_ANY)))
         read_until = call->complete + 1;
-    has_read |= read_until > 0;
+    last_read_until = MAX(last_read_until, read_until);
     for (const struct call *call = part->calls + part->given; call < part->calls + part->count; call++) {
       if (call->outcome != OUTCOME_OK || call->effect == EFFECT_NONE)
         continue;
@@ -88,8 +120,19 @@ static void add_unread(const struct history *history, const struct objects *obje
         first = call->operation;
     }
   }
-  if (has_read && unread > 0 && (2 * (uint64_t)unread > acknowledged || has_failed_last_read(history)))
-    warnings_add(warnings, WARNING_UNREAD_WRITES,
+  if (last_read_until == 0 || unread == 0)
+    return;
+  /* Each of many keys has its own last few writes, so only those after all reads count as the history's end.
+   */
+  uint32_t at_end = 0;
+  for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++)
+    at_end += call->operation != NO_OPERATION && call->outcome == OUTCOME_OK && call->effect != EFFECT_NONE &&
+              call->invoke >= last_read_until;
+  const bool has_failed = has_failed_last_read(history), is_most = 2 * (uint64_t)unread > acknowledged;
+  const bool is_gap = has_failed ? is_much_of(unread, acknowledged)
+                                 : unread >= MANY_TRIES && (is_most || is_much_of(at_end, acknowledged));
+  if (is_gap || is_most || has_failed)
+    warnings_add(warnings, warning_gap_if(is_gap, WARNING_UNREAD_WRITES),
                  "index %" PRIu64 ": no successful read follows this write (%" PRIu32 " of the %" PRIu32
                  " acknowledged ones), so its loss would not show; repeat the last read until it succeeds",
                  history->operations[first].invoke_index, unread, acknowledged);

@@ -224,20 +224,23 @@ Test(consistency, times_are_exact_in_their_unit_or_refused) {
   static const struct {
     const char *text, *refusal;
   } cases[] = {
-      {LINES(0, 0.3, 2.3, 2.5), NULL},
-      {LINES(0.1, 2.3, 4.3, 4.5), NULL},
+      {"{\"history\":1,\"time_unit\":\"s\"}\n" LINES(0, 0.3, 2.3, 2.5), NULL},
+      {"{\"history\":1,\"time_unit\":\"s\"}\n" LINES(0.1, 2.3, 4.3, 4.5), NULL},
       {LINES(1700000000000.5, 1700000000100.1, 1700000002100.1, 1700000003000.0), NULL},
-      {RECORDS("", 0, 1000000000, 3000000000, 4000000000), NULL},
-      {RECORDS("", 0.0, 1.0, 3.0, 4.0), NULL},
-      {RECORDS("", 0.0, 1.0e9, 3.0e9, 4.0e9), NULL},
+      {"{\"history\":1,\"time_unit\":\"ns\"}\n" RECORDS("", 0, 1000000000, 3000000000, 4000000000), NULL},
+      {"{\"history\":1,\"time_unit\":\"s\"}\n" RECORDS("", 0.0, 1.0, 3.0, 4.0), NULL},
+      {"{\"history\":1,\"time_unit\":\"ns\"}\n" RECORDS("", 0.0, 1.0e9, 3.0e9, 4.0e9), NULL},
       {RECORDS("_ms", 0.5, 10.5, 2010.5, 2020), NULL},
       {RECORDS("_ms", 1700000000000, 1700000001000, 1700000003000, 1700000004000), NULL},
       {RECORDS("Micros", 0, 1000000, 3000000, 4000000), NULL},
       {RECORDS("_ns", 0.0, 1.0e9, 3.0e9, 4.0e9), NULL},
       {LINES(0, 1000000000, null, 4000000000), "line 3: "},
+      {LINES(1700000000.25, 1700000001, 1700000003, 1700000004), NULL},
+      {LINES(1700000000000000000, 1700000001000000000, 1700000003000000000, 1700000004000000000), NULL},
+      {RECORDS("", 0, 1000, 3000, 4000), "--time-unit"},
       {LINES(0, "noon", 3000000000, 4000000000), "line 2: "},
-      {LINES(0, 1, 3, 4.5), NULL},
-      {LINES(7.0e9, 8.0e9, 1.0e10, 1.1e10), NULL},
+      {"{\"history\":1,\"time_unit\":\"s\"}\n" LINES(0, 1, 3, 4.5), NULL},
+      {"{\"history\":1,\"time_unit\":\"ns\"}\n" LINES(7.0e9, 8.0e9, 1.0e10, 1.1e10), NULL},
   };
   for (size_t i = 0; i < 2 * ARRAY_SIZE(cases); i++) {
     const char *refusal = cases[i / 2].refusal;

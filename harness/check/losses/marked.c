@@ -124,7 +124,9 @@ static struct attempts count_keys(struct plain_history *plain, struct warnings *
   hash_table_free(&uses, sizeof(struct key_use));
   if (has_final_read && untried > 0 && !view->conventions.is_of_run &&
       !warnings_have(warnings, WARNING_UNREAD_WRITES))
-    warnings_add(warnings, WARNING_UNREAD_WRITES,
+    warnings_add(warnings,
+                 warning_gap_if(is_much_of((uint64_t)untried, (uint64_t)(untried + keys.tried)),
+                                WARNING_UNREAD_WRITES),
                  "the final reads omit %s with acknowledged writes, whose loss may not show",
                  quantity_of(untried, "key").text);
   return keys;
@@ -205,21 +207,44 @@ static json_t *count_losses(const struct plain_history *plain, struct text initi
   static const char consequence[] = "the final reads count as ordinary ones, and this level may hide a loss";
   const struct operation *call = plain->uncountable;
   if (call && !plain->model->redelivers) /* Its check looks at drains, and warns of undelivered items. */
-    warnings_add(warnings, WARNING_PARTIAL_CHECK, "index %" PRIu64 ": a run has no such %s, so %s",
+    warnings_add(warnings, WARNING_UNREAD_WRITES, "index %" PRIu64 ": a run has no such %s, so %s",
                  call->invoke_index, excerpt_of(call->arguments->function).text, consequence);
   if (call)
     return NULL;
   if (!spells_zero(initial) && (*initial.data == '{' || plain->model->kind == OBJECT_COUNTER)) {
-    warnings_add(warnings, WARNING_PARTIAL_CHECK, "with this initial value, %s", consequence);
+    warnings_add(warnings, WARNING_UNREAD_WRITES, "with this initial value, %s", consequence);
     return NULL;
   }
   const bool has_values = plain->model->is_register || plain->model == &model_table[MODEL_RW_REGISTER];
   return losses_count_marked(&plain->view, has_values ? initial : (struct text){0});
 }
 
+/* Returns true if the writes and the final reads are linearizable, so that no write can be lost. */
+static bool shows_all_writes(const struct history *history, struct text initial) {
+  bool *keep = xmalloc(history->count);
+  for (size_t i = 0; i < history->count; i++)
+    keep[i] =
+        history->operations[i].is_final || !function_answers(history->operations[i].arguments->function);
+  struct history *final = history_subset(history, keep, NULL);
+  final->conventions.consistency = (struct consistency){0};
+  const struct check_options options = {.initial = initial.data, .time_budget_ns = 10 * NS_PER_S};
+  struct check_result result = {0};
+  struct error ignored;
+  const bool is_valid =
+      check_history(final, &options, &result, &ignored) == 0 && result.verdict == VERDICT_VALID;
+  check_result_free(&result);
+  history_free(final);
+  free(keep);
+  return is_valid;
+}
+
 static void judge_pass(struct plain_history *plain, const struct history *history, struct text initial,
                        struct check_result *result) {
-  json_t *losses = count_losses(plain, initial, &result->warnings);
+  struct warnings uncounted = {0};
+  json_t *losses = count_losses(plain, initial, &uncounted);
+  if (uncounted.count > 0 && !shows_all_writes(history, initial))
+    warnings_add_all(&result->warnings, &uncounted, NULL);
+  warnings_free(&uncounted);
   const int64_t lost = document_integer(losses, "lost", 0);
   if (lost > 0 && result->consistency.level == CONSISTENCY_STALE) {
     warnings_add(&result->warnings, WARNING_MISSED_WRITES,

@@ -186,6 +186,37 @@ json_t *situations_count(const struct run_evidence *evidence) {
   return census.rows;
 }
 
+static void reject_gaps(const struct strictness *strict, struct check_result *result) {
+  struct words codes = {0};
+  struct bytes list = {0}, reason = {0};
+  const char *first_gap = NULL; /* Of those that need no --strict */
+  for (size_t i = 0; i < result->warnings.count; i++) {
+    const struct warning_kind *kind = warning_kind_of(result->warnings.codes[i]);
+    if (strict_kind_of(strict, kind) == LINE_NOTE)
+      continue;
+    if (!first_gap && kind->line == LINE_GAP)
+      first_gap = result->warnings.all[i];
+    if (words_have(&codes, kind->code))
+      continue;
+    words_add(&codes, "%s", kind->code);
+    bytes_append_format(&list, "%s%s", list.size > 0 ? "," : "", kind->code);
+  }
+  if (first_gap)
+    bytes_append_format(
+        &reason,
+        "no violation was found, but the history shows too little\nGap: %s\nassay check --allow %s accepts that",
+        first_gap, (const char *)list.data);
+  else if (list.size > 0)
+    bytes_append_format(&reason,
+                        "no violation was found, but --strict rejects a weakened pass; --allow %s accepts it",
+                        (const char *)list.data);
+  if (reason.size > 0)
+    checked_make_vacuous(result, (const char *)reason.data);
+  words_free(&codes);
+  bytes_free(&list);
+  bytes_free(&reason);
+}
+
 void situations_judge_recorded(struct checked *checked, const struct strictness *strict) {
   struct census census = {.checked = checked, .strict = strict, .rows = json_array()};
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
@@ -199,6 +230,8 @@ void situations_judge_recorded(struct checked *checked, const struct strictness 
   const json_t *missed = situations_first_essential_miss(census.rows);
   if (missed && checked->result.verdict == VERDICT_VALID)
     checked_make_vacuous(&checked->result, document_string(missed, "reason", ""));
+  if (checked->result.verdict == VERDICT_VALID)
+    reject_gaps(strict, &checked->result);
 }
 
 /* ---- Checking --require and --allow ---- */

@@ -13,7 +13,8 @@
 /* Returns the member "situations" of result.json: a new array of the rows that apply to the run. */
 json_t *situations_count(const struct run_evidence *evidence);
 
-/* Sets the situations of a recorded history, and makes a pass vacuous if it misses an essential one. */
+/* Sets the situations of a recorded history, and makes a pass vacuous if it misses an essential one or has
+ * another gap. */
 void situations_judge_recorded(struct checked *checked, const struct strictness *strict);
 
 /* Returns ERR_BAD_INPUT if --require names a situation that is unknown, or that the settings rule out.

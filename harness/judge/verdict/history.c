@@ -161,7 +161,8 @@ bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement
   return false;
 }
 
-/* The situations of a run cover the warnings of other levels. */
+/* The situations of a run cover the warnings of other levels. They and its final read also decide its gaps.
+ */
 bool judge_warnings(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct check_result *check = evidence->check;
   const struct consistency level = evidence->settings->consistency;
@@ -170,6 +171,6 @@ bool judge_warnings(const struct run_evidence *evidence, struct judgement *judge
     return false;
   for (size_t i = 0; i < check->warnings.count; i++)
     add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i])->warning =
-        &warning_kinds[check->warnings.codes[i]];
+        warning_kind_of(warning_gap_if(false, check->warnings.codes[i]));
   return false;
 }

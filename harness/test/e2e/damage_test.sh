@@ -20,9 +20,14 @@ expect 2 '"verdict":"unknown".*it is truncated' "$assay" check "$run" --json
 expect 2 "it is truncated" "$assay" explain "$run"
 expect 0 'valid' "$assay" check "$run/part.jsonl"
 mv "$run/result.json" . # A killed run has no result.json.
-expect 0 'valid' "$assay" check "$run"
+expect 2 'its run has no verdict' "$assay" check "$run"
+expect 0 'valid' "$assay" check "$history"
 echo '{"verdict": "unknown", "interrupted": true, "operations": 0}' >"$run/result.json" # This run was interrupted before it counted its operations.
-expect 0 'valid' "$assay" check "$run"
+expect 2 'But the run itself is unknown' "$assay" check "$run"
+echo '{"verdict": "invalid", "violation": "liveness", "operations": 0}' >"$run/result.json"
+expect 1 'But the run itself is invalid' "$assay" check "$run"
+expect 0 'valid' "$assay" check "$history"
+expect 0 'valid' "$assay" check "$run" --consistency writes
 mv result.json "$run"
 
 last=$(grep -n '"invoke"' whole.jsonl | grep -v nemesis | tail -n 1 | cut -d : -f 1)

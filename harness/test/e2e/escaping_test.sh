@@ -81,7 +81,7 @@ jq -n --arg text "$nasty" '{name: $text, seed: 1, command: $text}' >"$run/test.j
 jq -n --arg text "$nasty" '{verdict: $text, violation: $text, sentence: $text, operations: 1}' >"$run/result.json"
 made 0 1 4294967297 '"/a"' >"$run/history.jsonl"
 shows 0 "$assay" list --store "$store"
-shows 0 "$assay" check "$run"
+shows 3 "$assay" check "$run"
 shows 0 "$assay" prune --dry-run --keep 0 --store "$store"
 shows 0 "$assay" pack "$run" --output "$scratch/$nasty.tar.gz"
 shows 0 tar xOf "$scratch/$nasty.tar.gz" --wildcards '*README'

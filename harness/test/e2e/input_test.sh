@@ -50,8 +50,8 @@ read_of() { printf '{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type
 { read_of null && echo 'what?' && read_of 5; } >"$h" && expect 1 'h.jsonl:3: this line .* was skipped' "$assay" check "$h"
 { read_of null && echo '{"process":0,"ty' && read_of 5; } >"$h" && expect 3 'h.jsonl:3: ' "$assay" check "$h"
 { echo 'what?' && echo '{"history":1,"model":"register"}' && read_of null; } >"$h" && expect 3 'h.jsonl:1: ' "$assay" check "$h"
-printf '404: Not Found' >"$h" && expect 3 'h.jsonl: .*the correct URL' "$assay" check "$h"
-good | xz >"$h" && expect 3 'h.jsonl: .*xz -d' "$assay" check "$h"
+printf '404: Not Found' >"$h" && expect 3 'h.jsonl: .*contains no operation' "$assay" check "$h"
+good | xz >"$h" && expect 3 'h.jsonl: .*unpack an archive' "$assay" check "$h"
 # A history without operations, or without any completed operation, is vacuous and not valid.
 : >"$h" && expect 2 'vacuous.*' "$assay" check "$h"
 expect 2 '"verdict":"vacuous"' "$assay" check "$h" --json

@@ -17,7 +17,7 @@ for format in lines edn elle; do
   expect 0 'on 1 final read' "$assay" check copy
 done
 printf '%s\n' process,f,value,call,return,final 0,add,2,1,2,false 1,read,0,3,4,false 2,read,2,5,6,true >late.csv
-expect 0 'Of 1 final read: 0 wrong' "$assay" check late.csv --model g-counter
+expect 0 '1 of them final: 0 wrong' "$assay" check late.csv --model g-counter
 expect 3 'no certificate' "$assay" check late.edn --certificate order
 expect 0 '' "$assay" report late.edn --output page.html
 expect 0 '' grep -q 'order was not checked' page.html

@@ -51,7 +51,7 @@ timed_lines ts_ms '0 write 1 0 1' '0 read 1 990 991' '1 write 2 980 981'
 needs_flags 1 --merge-by-time
 needs_flags 0 --member ts_ms=ignored
 timed_lines ts_ms '0 write 1 0 1' '0 read 1 990 991' '1 read 1 980 981'
-gives 0 'order of the lines may be wrong'
+gives 0 valid # Both orders pass.
 expect 0 'h: valid' "$assay" check h --model-command "echo '{\"initial\":0}'; sed -u 's/.*/{\"ok\":true,\"state\":0}/'"
 for logger in '"2025-12-29 09:20:\(.t),000 INFO \(.m)"' '"I1229 09:20:\(.t).000123 7 a.go:3] \(.m)"' '"17670000\(.t).5 \(.m)"' \
   '{log: .m, time: "2025-12-29T09:20:\(.t)Z"}'; do
@@ -66,7 +66,7 @@ for base in 150000 63934365795076; do # Microseconds since a start, and the tick
   gives 1 'staleness needs --time-unit'
 done
 timed_records start end '0 write 1 46020.38889 46020.38890' '1 read null 46020.38902 46020.38903'
-gives 3 'days of a spreadsheet' --consistency stale:1s
+gives 2 'name the unit of its times' --consistency stale:1s
 timed_lines ts '0 write 1 1 1' '0 read 1 5 5' '1 write 2 2 3'
 needs_flags 1 --merge-by-time
 timed_records end_ms dur_ms '0 write 1 1 0' '0 write 2 2 0' '1 read 2 1 0'
@@ -84,14 +84,17 @@ timed_lines t '0 write 1 7 7' '1 read 1 3 3' # Threads, not times
 gives 0 valid
 timed_lines time '0 write 1 100 200' '1 read null 900 950'
 gives 1 'staleness needs --time-unit'
-gives 3 'depends on whether the times are' --consistency stale:100ms
+gives 3 'depends on the unit of the times' --consistency stale:100ms
 gives 1 invalid --consistency stale:100ms --time-unit ms
 gives 0 valid --consistency stale:100ms --time-unit us
 expect 1 refused "$ASSAY_BIN/assay-verify" h order --consistency stale:100ms
-gives 0 valid --consistency stale:1s
+gives 0 valid --consistency stale:12m # Even if they are seconds
+gives 1 invalid --consistency stale:500ns # Even if they are nanoseconds
 gives 64 'must be s, ms, us or ns' --time-unit days
-timed_lines time '0 write 1 "2025-12-29T10:20:00+01:00" {"secs":1767000001,"nanos":0}' '1 read null 1767000004000 1767000005.5'
+timed_lines time '0 write 1 "2025-12-29T10:20:00+01:00" {"secs":1767000001,"nanos":0}' '1 read null 1767000004 1767000005.5'
 gives 1 'up to 3 s stale'
+timed_records start end '0 write 1 1767000000 1767000001000' '1 read null 1767000004 1767000005000'
+gives 3 'Unix times in different units'
 timed_records start_ms end_ns '0 write 1 1 2000000' '1 read null 5 6000000'
 gives 1 'up to 3 ms stale'
 timed_records start_ms duration_ms '0 write 1 1 2' '1 read null 4 1'
@@ -454,6 +457,9 @@ lines "[$(porcupine 0 '' 7 9 '"Value":""')," "$(porcupine 1 a 1 5 '"Value":""')]
 gives 3 '--function'
 gives 1 'which is stale' --function 0=get,1=put
 lines "$(porcupine '"put"' a 1 5 '')" "$(porcupine '"get"' '' 5 9 '"Value":""')"
+gives 3 'begins when another one of its process ends'
+gives 0 valid --member ClientId=ignored
+lines "$(porcupine '"put"' a 1 5 '')" "$(porcupine '"get"' '' 5 9 '"Value":"a"')"
 gives 0 'touches or overlaps'
 lines "$(porcupine '"put"' a 1 5 '"Err":"<nil>"')" "$(porcupine '"get"' '' 7 9 '"Err":"ErrNoKey"')"
 gives 1 ''
@@ -482,7 +488,7 @@ needs_flags 0 --model mutex
 lines '{"f":"write","value":1,"call":1,"return":2}' '{"f":"write","value":2,"call":3' '{"f":"read","value":1,"call":5,"return":6}'
 gives 3 'h:2:1: '
 lines '{"f":"write","value":1,"call":1,"return":2}' 'ead","value":2,"call":3,"return":4}'
-gives 0 'h:2: this line is not an operation'
+gives 3 'h:2:1: this looks like an operation'
 lines '{"f":"write","value":1,"call":1,"return":Infinity}' '{"f":"read","value":1,"call":3,"return":4}'
 gives 0 'without a return time'
 lines type,f,out,error,call,return ok,acquire,,,1,2 fail,acquire,y,held,3,4

@@ -54,7 +54,7 @@ stale 1700000000000 '' '"n1"' '"n2"' >ms.jsonl
 [ "$("$assay" report ms.jsonl 2>stderr.txt)" = ms.jsonl.html ] || fail "standard output has more than the path"
 has stderr.txt '^Not linearizable \(stale read\): 2 of 2 operations'
 "$assay" report ms.jsonl --output - 2>/dev/null | cmp - ms.jsonl.html && [ ! -e ./- ] || fail "--output - did not print the page of a history file"
-has ms.jsonl.html 'read as milliseconds since 1970'
+has ms.jsonl.html 'may be any unit from nanoseconds to milliseconds'
 has ms.jsonl.html 'process alice · n1'
 has ms.jsonl.html 'class="row impossible".*process böb&lt;i&gt;\\x1b · n2'
 has ms.jsonl.html '\(index 2, <b class="impossible">\[2\] at n2</b>\)'
@@ -72,11 +72,10 @@ stale 1700000000 '' '"a"' '"b"' >s.jsonl
 stale 1700000000 .5 1 2 >fractions.jsonl
 stale 5000000 000000 1 2 >ns.jsonl
 for name in s fractions ns; do expect 0 '' "$assay" report $name.jsonl; done
-has s.jsonl.html 'read as seconds since 1970'
+has s.jsonl.html 'may be any unit from nanoseconds to seconds'
 has s.jsonl.html 'they have no rows'
-has fractions.jsonl.html 'read as seconds'
 has ns.jsonl.html 'read as nanoseconds'
-! grep -q 'since 1970' ns.jsonl.html || fail "nanoseconds were taken for dates"
+! grep -q 'may be any unit' fractions.jsonl.html || fail "Unix times with fractions have a doubtful unit"
 
 printf '{:process %s, :type :%s, :f :acquire}\n' '"alice"' invoke '"alice"' ok :bob invoke :bob ok >lock.edn
 expect 1 'by process bob succeeded, but process alice had held the lock' "$assay" explain lock.edn --model lock

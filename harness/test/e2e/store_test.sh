@@ -42,7 +42,7 @@ for run in "$good" "$bad" "$killed"; do
 done
 history_of "$good" | cmp - good.jsonl || fail "the decompressed history differs from the original"
 answers 2>&1 | sed '/html$/!s/history\.jsonl\.zst/history.jsonl/g' | diff before - >&2 || fail "the output differs for compressed histories"
-expect 0 'valid' "$assay" check killed/latest
+expect 2 'its run has no verdict' "$assay" check killed/latest
 expect 0 '' "$assay" report "$good"
 grep -q 'history.jsonl.zst' "$good/report.html" || fail "the report does not link to the compressed history"
 for path in "$("$assay" check "$good/history.jsonl" --json | jq -r .file)" "$("$assay" list --json | jq -r 'select(.name == "good").history')"; do

@@ -16,6 +16,10 @@ weakened() { # CODE [FLAGS]: only this warning weakens the pass.
   check 2 "vacuous" --strict "${@:2}"
   check 0 '' --strict --allow "torn-end,$1" "${@:2}"
 }
+gap() { # CODE [FLAGS]: only this gap prevents the pass.
+  check 2 "allow $1 accepts" "${@:2}"
+  check 0 "\[$1\]" --allow "$1" "${@:2}"
+}
 refuted() { # TEXT [FLAGS]: the counterexample needs no flags.
   check 1 "$1" --counterexample few "${@:2}"
   expect 1 '' "$assay" explain few
@@ -51,7 +55,7 @@ printf '%s\n' f,value,host,call,return add,2,a,1,2 read,0,10.0.0.2,3,4 read,2,10
 check 3 'host=node' --model g-counter
 check 1 '' --model g-counter --member host=node
 { did 0 broadcast 1 && op 0 read nil fail nil ':host "b"' && op 0 read nil ok '[1]' ':host "a"'; } >h
-weakened failed-final-reads
+gap failed-final-reads
 { did 0 write 1 && op 0 cas '[1 2]' ok true && op 0 cas '[1 3]' ok nil && op 0 read nil ok 2; } >h
 check 3 'cas returned null and not true'
 check 1 '' --returns cas=success
@@ -74,7 +78,7 @@ jq -e '.per_operation == {write: {ok: 0, fail: 0, info: 10}, read: {ok: 1, fail:
 weakened failing-function
 { did 0 write 1 && repeat 10 op 1 read nil fail nil; } >h
 check 2 'no read succeeded'
-check 0 '' --consistency writes
+check 2 'any such history passes the level writes' --consistency writes
 { repeat 10 op 0 txn '[[:append 1 2] [:r 1 nil]]' fail '[[:append 1 2] [:r 1 nil]]' | awk '{ sub(/1 2/, "1 " int((NR + 1) / 2)) } 1' &&
   op 1 txn '[[:r 1 nil]]' ok '[[:r 1 []]]'; } >h
 check 2 'no write succeeded'
@@ -105,7 +109,7 @@ op 2 txn '[[:r 1 nil]]' ok '[[:r 1 [0.1]]]' "$final" >>h
 op 3 txn '[[:r 2 nil]]' fail '[[:r 2 nil]]' "$final" >>h
 check 0 '' --strict
 { cat lists && op 2 txn '[[:r 2 nil]]' ok '[[:r 2 nil]]' "$final"; } >h
-weakened unread-writes
+gap unread-writes
 { did 0 write '[:k 1]' && did 0 write '[:k 2]' && op 1 read '[:k nil]' ok '[:k 1]' "$final"; } >h
 refuted 'returned 1, which an acknowledged write had replaced' --consistency sequential
 refuted 'lost write' --consistency writes
@@ -113,7 +117,7 @@ refuted 'lost write' --consistency writes
 refuted 'lost write' --consistency writes
 check 1 'Not linearizable. A final read lacks acknowledged data'
 printf '%s\n' f,value,is_final,call,return write,1,no,1,2 read,,yes,3,4 >h
-weakened missed-writes --consistency stale:1s --time-unit ms --allow untested-level,nothing-observed
+gap missed-writes --consistency stale:1s --time-unit ms
 { did 0 add 1 && op 1 read nil fail nil "$final" && op 1 read nil ok '[1]' "$final"; } >h
 check 0 '' --consistency eventual --strict
 { did 0 write 1 && did 1 write 2 && op 2 read nil ok 1 "$final"; } >h
@@ -126,22 +130,22 @@ refuted 'lost item' --model at-least-once-queue
 
 # ---- Warnings ----
 { cat queue && op 1 dequeue nil fail nil ':error :empty'; } >h
-weakened undelivered-items --model at-least-once-queue
+gap undelivered-items --model at-least-once-queue
 { cat queue && op 2 drain nil info nil && op 1 drain nil ok '[]'; } >h
-weakened undelivered-items --model at-least-once-queue
+gap undelivered-items --model at-least-once-queue
 { cat queue && op 1 dequeue nil fail nil; } >h
-weakened undelivered-items --model unordered-queue
+gap undelivered-items --model unordered-queue
 { did 0 broadcast 1 && op 1 read nil ok '[]' && did 0 broadcast 2 && op 0 read nil ok '[1 2]'; } >h
-weakened unconfirmed-convergence
+gap unconfirmed-convergence
 op 1 read nil ok '[1 2]' >>h
 check 0 '' --strict
 { cat queue && op 1 dequeue nil ok 1; } >h
 check 0 '' --model at-least-once-queue --strict
 { did 0 add 1 && op 1 read nil ok '[1]' && did 0 add 2; } >h
 check 0 '' --strict
-weakened unconfirmed-convergence --consistency eventual
+gap unconfirmed-convergence --consistency eventual
 op 1 read nil fail nil >>h
-weakened unread-writes
+gap unread-writes
 { did 0 write 1 && op 1 read nil ok 1 && repeat 10 op 1 read nil fail nil ':error "bad checksum"'; } >h
 weakened stopped-function
 check 2 '' --strict --junit junit.xml

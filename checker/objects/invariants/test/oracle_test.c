@@ -262,25 +262,28 @@ static bool judge_bounds(const struct samples *samples, struct read_counts *coun
   return counts->reads > 0;
 }
 
-/* The counter only grew, and both an earlier read and another final one are higher. */
+/* The counter only grew, and an earlier read is higher. */
 static bool falls_behind(const struct samples *samples, const struct sample *read) {
-  bool was_higher = false, is_higher = false;
+  bool was_higher = false;
   EACH(other, samples) {
     if (is_attempt(other) && other->argument < 0 && other->invoke < read->complete)
       return false;
     if (!is_answer(other) || other->result <= read->result)
       continue;
-    is_higher |= is_final(samples, other);
     was_higher |= !is_final(samples, other) && other->complete < read->invoke &&
                   other->result <= try_subsets(samples, 0, other->complete, 0).high;
   }
-  return was_higher && is_higher;
+  return was_higher;
 }
 
 static bool judge_counter(const struct samples *samples, struct read_counts *counts) {
   const int since = first_final(samples), certain = try_subsets(samples, since, 0, 0).low;
   bool is_right[OPERATIONS_MAX] = {false};
   EACH(read, samples) {
+    if (is_answer(read) && !is_final(samples, read)) {
+      const struct sum_span delayed = try_subsets(samples, 0, read->complete, 0);
+      counts->wrong_reads += read->result < delayed.low || read->result > delayed.high;
+    }
     if (!is_final(samples, read))
       continue;
     const struct sum_span span = try_subsets(samples, since, NEVER, read->result);
@@ -293,7 +296,7 @@ static bool judge_counter(const struct samples *samples, struct read_counts *cou
     is_right[read - samples->all] = right;
     counts->wrong_reads += !right;
   }
-  return since != NEVER;
+  return since != NEVER || counts->wrong_reads > 0;
 }
 
 struct balances_seen {

@@ -108,9 +108,8 @@ Test(recorded, final_reads_without_marks) {
 
 Test(recorded, counters) {
   static const struct recorded_case cases[] = {
-      {"pn-counter", ADD(3) ADD(-1) READ(1, "0") FINAL(1, "ok", "2"), "valid",
-       "Other reads were not checked"},
-      {"g-counter", ADD(3) READ(1, "9") FINAL(1, "ok", "3"), "valid", "no delay explains"},
+      {"pn-counter", ADD(3) ADD(-1) READ(1, "0") FINAL(1, "ok", "2"), "valid", "The others may lag"},
+      {"g-counter", ADD(3) READ(1, "9") FINAL(1, "ok", "3"), "invalid", "no delay explains"},
       {"g-counter", ADD(3) FINAL(1, "ok", "0"), "invalid", "lost write"},
       {"g-counter", ADD(3) FINAL(1, "ok", "0") FINAL(2, "ok", "3"), "invalid", "divergence"},
       {"g-counter", ADD(3) MAYBE(2) FINAL(1, "ok", "4"), "invalid", "no choice among the others"},
@@ -120,7 +119,7 @@ Test(recorded, counters) {
        "(index 4) returned 5"},
       {"g-counter", ADD(3) MAYBE(2) READ(2, "5") FINAL(1, "ok", "3") FINAL(2, "ok", "5"), "invalid",
        "divergence"},
-      {"g-counter", ADD(3) MAYBE(2) READ(2, "5") FINAL(2, "ok", "3"), "valid", "visible and then undone"},
+      {"g-counter", ADD(3) MAYBE(2) READ(2, "5") FINAL(2, "ok", "3"), "invalid", "no late add explains"},
       {"g-counter", ADD(3) FINAL(1, "info", "nil"), "vacuous", "no read succeeded"},
       {"g-counter", ADD(3) READ(1, "3") ADD(1), "vacuous", "--consistency bounds"},
       {NULL, ADD(3) MAYBE(2) READ(1, "4"), "invalid", "bounds hold: it passes with --consistency bounds"},
