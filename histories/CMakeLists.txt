@@ -4,7 +4,7 @@ add_library(assay-histories STATIC
   lines/decode.c lines/batch.c lines/processes.c lines/lines.c lines/quick.c lines/matching.c lines/parser.c lines/parser_defect.c
   lines/header.c lines/feed.c lines/line_time.c lines/parts.c lines/encode.c lines/output.c
   foreign/recorders.c foreign/envelopes.c foreign/resemblance.c foreign/torn.c foreign/recognise.c foreign/edn.c foreign/foreign.c
-  foreign/translation.c foreign/rows.c foreign/literal.c foreign/log.c foreign/table.c values/etcd_operation.c values/log_call.c
+  foreign/translation.c foreign/rows.c foreign/literal.c foreign/log.c foreign/maps.c foreign/table.c values/etcd_operation.c values/log_call.c
   foreign/etcd/absences.c foreign/etcd/by_key.c foreign/etcd/calls.c foreign/etcd/etcd.c foreign/etcd/record.c foreign/etcd/whole.c
   time/clock.c time/event_times.c time/order.c time/sort.c time/spelling.c time/unit.c
   records/detection.c records/interval.c records/records.c records/fastlin.c

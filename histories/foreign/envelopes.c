@@ -22,7 +22,7 @@ struct envelope_scan {
   const char *item;
   struct bytes json;  /* Its copy on one line, with the same offsets, and with a sentinel (jscan.h) */
   struct text inside; /* The value in `json` that replaces the item, or an absent text */
-  struct text name;   /* The member that has this value; absent if the envelope is a string */
+  struct text name;   /* The member that has this value, unless it is a string or the usual member */
   struct text other;  /* Another member that has other operations, or an absent text */
   struct text time;   /* The logger's time, or an absent text */
 };
@@ -42,33 +42,34 @@ static struct text end_copy(struct envelope_scan *scan) {
 
 /* ---- Finding envelopes ---- */
 
-/* Sets `inside` to the member that resembles an operation, or else to the member `usual`. Returns true only
- * in the first case. */
-static bool find_inside(struct envelope_scan *scan, struct text usual) {
-  struct jscan json = jscan_make((const char *)scan->json.data, scan->json.size);
-  struct jscan_string name;
-  struct text value;
-  bool has_operation = false;
-  jscan_begin_object(&json);
-  while (jscan_next_member(&json, &name) && jscan_skip(&json, &value)) {
-    if (resembles_operation(value, renames_of(scan))) {
-      if (has_operation && !text_equal(value, scan->inside))
-        scan->other = name.raw;
-      if (!has_operation) {
-        scan->name = name.raw;
-        scan->inside = value;
-      }
-      has_operation = true;
-    } else if (!has_operation && text_equal(name.raw, usual)) {
-      scan->inside = value;
-    } else if (!scan->time.data && field_role_guessed(name.raw) == FIELD_TIME) {
-      scan->time = time_find(value);
-    }
+/* Takes the member as the envelope's contents if it resembles an operation. */
+static void consider(struct envelope_scan *scan, const struct field *field) {
+  if (!resembles_operation(field->json, renames_of(scan)))
+    return;
+  if (!scan->name.data) {
+    scan->name = field->path;
+    scan->inside = field->json;
+  } else if (!text_equal(field->json, scan->inside)) {
+    scan->other = field->path;
   }
-  /* A damaged envelope stays as it is, and the reader of logs reports it. */
-  if (json.problem)
-    scan->inside = (struct text){0};
-  return has_operation && !json.problem;
+}
+
+/* Sets `inside` to the member that resembles an operation, or else to the member `usual`. */
+static void find_inside(struct envelope_scan *scan, struct text usual) {
+  const struct field *of_usual = NULL;
+  for (size_t i = 0; i < scan->fields.count; i++) {
+    const struct field *field = &scan->fields.all[i];
+    if (field->role == FIELD_TIME && !scan->time.data)
+      scan->time = time_find(field->json);
+    if (text_equal(field->path, usual))
+      of_usual = field;
+    else
+      consider(scan, field);
+  }
+  if (of_usual && scan->name.data)
+    consider(scan, of_usual);
+  else if (of_usual)
+    scan->inside = of_usual->json;
 }
 
 /* The text ends inside the object, or the object is damaged. Its readable members say what it is. */
@@ -92,14 +93,15 @@ static enum item_kind take_object(struct envelope_scan *scan, struct text usual)
   scan->at = translation_take_object(scan->item, end, &scan->json);
   if (!scan->at)
     return take_unterminated(scan);
-  fields_read(&scan->fields, end_copy(scan), renames_of(scan), NAMES_OF_RECORDS);
+  const bool is_valid = fields_read(&scan->fields, end_copy(scan), renames_of(scan), NAMES_OF_RECORDS);
   if (fields_are_operation(&scan->fields))
     return ITEM_OPERATION;
-  if (find_inside(scan, usual))
+  /* A damaged envelope stays as it is, and the reader of logs reports it. */
+  if (is_valid)
+    find_inside(scan, usual);
+  if (scan->inside.data)
     return ITEM_ENVELOPE;
-  if (!scan->inside.data && resembles_operation(text_of_bytes(&scan->json), renames_of(scan)))
-    return ITEM_OPERATION;
-  return ITEM_OBJECT;
+  return resembles_operation(text_of_bytes(&scan->json), renames_of(scan)) ? ITEM_OPERATION : ITEM_OBJECT;
 }
 
 /* Returns true if the string at `scan->item` is an envelope. */
@@ -189,15 +191,15 @@ static void append_string(struct bytes *out, struct text json) {
   out->size += size;
 }
 
-static void append_contents(const struct envelope_scan *scan, bool has_operation, struct bytes *out) {
+static void append_contents(const struct envelope_scan *scan, struct bytes *out) {
   const char *inside = scan->item + (scan->inside.data - (const char *)scan->json.data),
              *inside_end = inside + scan->inside.size;
   const bool has_braces = memchr(inside, '{', scan->inside.size) != NULL;
   append_newlines(out, scan->item, inside);
   /* The time becomes a prefix, from which the reader of logs takes it. */
-  if (has_operation && has_braces && scan->time.data)
-    bytes_append_format(out, "%.*s ", (int)scan->time.size, scan->time.data);
-  else if (out->size > 0 && out->data[out->size - 1] != '\n')
+  if (has_braces && scan->time.data)
+    bytes_append(out, scan->time.data, scan->time.size);
+  if (out->size > 0 && out->data[out->size - 1] != '\n')
     bytes_append_u8(out, ' ');
   if (*inside == '"')
     append_string(out, scan->inside);
@@ -213,10 +215,12 @@ static void append_contents(const struct envelope_scan *scan, bool has_operation
 
 int envelopes_open(struct translation *translation, struct bytes *out, struct error *error) {
   struct envelope_scan scan = {translation->begin, translation->end, translation->foreign->options};
-  struct bytes usual = {0}; /* The member of the last envelope. It also has the other lines of the log. */
+  struct text usual = {0}; /* The member of the last envelope. It also has the other lines of the log. */
   const char *copied = translation->begin;
   int status = 0;
-  for (enum item_kind kind; (kind = next_item(&scan, text_of_bytes(&usual))) != ITEM_END;) {
+  for (enum item_kind kind; (kind = next_item(&scan, usual)) != ITEM_END;) {
+    if (kind == ITEM_OPERATION && copied == translation->begin)
+      break;
     if (!scan.inside.data)
       continue;
     if (scan.other.data) {
@@ -227,16 +231,12 @@ int envelopes_open(struct translation *translation, struct bytes *out, struct er
       break;
     }
     bytes_append(out, copied, (size_t)(scan.item - copied));
-    append_contents(&scan, kind == ITEM_ENVELOPE, out);
+    append_contents(&scan, out);
     copied = scan.at;
-    if (scan.name.data) {
-      bytes_clear(&usual);
-      bytes_append(&usual, scan.name.data, scan.name.size);
-    }
+    usual = scan.name.data ? scan.name : usual;
   }
   if (copied > translation->begin)
     bytes_append(out, copied, (size_t)(translation->end - copied));
-  bytes_free(&usual);
   scan_free(&scan);
   return status;
 }

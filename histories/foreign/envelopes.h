@@ -15,8 +15,8 @@
 bool envelopes_come_first(struct text text, const struct read_options *options);
 
 /* Appends the text of `translation` with each outermost envelope replaced by its contents, on the same line.
- * Appends nothing if there is none. Returns ERR_BAD_INPUT if several members of an envelope have different
- * operations. */
+ * Appends nothing unless the first operation is in one. Returns ERR_BAD_INPUT if several members of an
+ * envelope have different operations. */
 int envelopes_open(struct translation *translation, struct bytes *out, struct error *error);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "histories/arena.h"
+#include "histories/lines/put.h"
 
 #define NUMBER_SIZE 64
 
@@ -56,5 +57,7 @@ void append_logged_time(struct bytes *out, size_t start, struct text logged) {
   if (!text_begins(object, text_of("{\"")) || text_begins(object, text_of("{\"history\"")))
     return;
   out->size--;
-  bytes_append_format(out, ",\"logged_at\":\"%.*s\"}", (int)time.size, time.data);
+  PUT(out, ",\"logged_at\":\"");
+  put(out, time.data, time.size);
+  PUT(out, "\"}");
 }

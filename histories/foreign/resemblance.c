@@ -12,7 +12,8 @@
 /* ---- Words ---- */
 
 static bool is_in_word(char byte) {
-  return isalnum((unsigned char)byte) || byte == '_' || byte == '-';
+  return ((byte | 32) >= 'a' && (byte | 32) <= 'z') || (byte >= '0' && byte <= '9') || byte == '_' ||
+         byte == '-';
 }
 
 static struct text word_at(const char *at, const char *end) {
@@ -38,7 +39,7 @@ static const char *skip_mark(const char *at, const char *end) {
 /* Skips marks and blanks. */
 static const char *skip_marks(const char *at, const char *end) {
   while (at < end) {
-    const char *next = isblank((unsigned char)*at) ? at + 1 : skip_mark(at, end);
+    const char *next = *at == ' ' || *at == '\t' ? at + 1 : skip_mark(at, end);
     if (next == at)
       break;
     at = next;
@@ -66,7 +67,7 @@ bool resembles_columns(struct text text) {
     const struct text type = word_at(++at, end);
     const char *next = skip_marks(end_of(type), end);
     /* A map has the same words in a row: {:type :ok :f :read} */
-    const bool is_value = has_word(" type ", previous);
+    const bool is_value = text_equal(previous, text_of("type"));
     previous = type;
     if (next == end || *next != ':' || is_value || !has_word(TYPES, type))
       continue;
@@ -88,38 +89,65 @@ static const char *value_of_name(struct text word, struct text text) {
   return word.data > text.data && word.data[-1] == ':' ? colon : NULL;
 }
 
-static bool has_type_or_function(struct text text) {
-  for (struct text word = next_word(text.data, end_of(text)); word.size > 0;
-       word = next_word(end_of(word), end_of(text)))
-    if (has_word(TYPES, word) || function_named(word) != FUNCTION_OTHER)
+/* A log has the same few names on most of its lines, and to guess a role takes long. */
+static enum field_role role_of_name(struct text name) {
+  static thread_local struct {
+    uint64_t hash;
+    enum field_role role;
+  } known[256];
+  const uint64_t hash = checksum(name.data, name.size), place = hash % ARRAY_SIZE(known);
+  if (known[place].hash != hash) {
+    known[place].hash = hash;
+    known[place].role = field_role_guessed(name);
+  }
+  return known[place].role;
+}
+
+/* Rules out most prose at once: a colon begins a keyword or follows a quote in anything that is looked for.
+ */
+static bool has_name_or_keyword(struct text text) {
+  for (const char *at = text.data; (at = memchr(at, ':', (size_t)(end_of(text) - at))) != NULL; at++)
+    if ((at + 1 < end_of(text) && isalpha((unsigned char)at[1])) || (at > text.data && !is_in_word(at[-1])) ||
+        (at > text.data && at[-1] == 'm')) /* The end of a colour */
       return true;
   return false;
 }
 
+static bool has_type_or_function(struct text text) {
+  /* Nearly every operation has a type, which is quicker to find. */
+  for (int looks_for_function = 0; looks_for_function <= 1; looks_for_function++)
+    for (struct text word = next_word(text.data, end_of(text)); word.size > 0;
+         word = next_word(end_of(word), end_of(text)))
+      if (looks_for_function ? function_named(word) != FUNCTION_OTHER : has_word(TYPES, word))
+        return true;
+  return false;
+}
+
 bool resembles_operation(struct text text, const struct name_map *renames) {
-  const unsigned telling = 1u << FIELD_PROCESS | 1u << FIELD_TYPE | 1u << FIELD_F | 1u << FIELD_CALL |
-                           1u << FIELD_RETURN | 1u << FIELD_DURATION;
+  const unsigned record = 1u << FIELD_CALL | 1u << FIELD_RETURN, telling = 1u << FIELD_PROCESS |
+                                                                           1u << FIELD_TYPE | 1u << FIELD_F |
+                                                                           1u << FIELD_DURATION | record;
   const char *end = end_of(text);
   unsigned certain = 0, all = 0; /* Bit sets of roles */
   bool has_value = false;
-  if (!memchr(text.data, ':', text.size))
+  if (!has_name_or_keyword(text))
     return false;
   for (struct text word = next_word(text.data, end); word.size > 0; word = next_word(end_of(word), end)) {
     const char *value = value_of_name(word, text);
-    if (!value || isdigit((unsigned char)*word.data))
+    if (!value)
       continue;
     if (text_equal(word, text_of("history")) && value < end && isdigit((unsigned char)*value))
       return true;
-    const enum field_role given = field_role_named(name_map_find(renames, word));
-    const enum field_role role = given ?: field_role_guessed(word);
-    all |= 1u << role & telling;
+    const struct text given = name_map_find(renames, word);
+    const enum field_role role = given.data ? field_role_named(given) : role_of_name(word);
     has_value |= role == FIELD_VALUE || role == FIELD_RESULT;
-    if (given != FIELD_OTHER || has_word(OWN_NAMES, word))
-      certain |= 1u << role & telling;
+    all |= 1u << role & telling;
+    if ((1u << role & telling) && (given.data || has_word(OWN_NAMES, word)))
+      certain |= 1u << role;
     /* Two guessed names are too few: any web server logs a "method" and a "status". */
     const bool has_own_names =
-        __builtin_popcount(certain) >= 2 && (has_value || (certain & 1u << FIELD_PROCESS));
-    const bool is_record = has_value && (all & 1u << FIELD_CALL) && (all & 1u << FIELD_RETURN);
+                   __builtin_popcount(certain) >= 2 && (has_value || (certain & 1u << FIELD_PROCESS)),
+               is_record = has_value && (all & record) == record;
     if (has_own_names || is_record || __builtin_popcount(all) >= 3)
       return (all & 1u << FIELD_CALL) || has_type_or_function(text);
   }
@@ -142,14 +170,17 @@ bool fields_may_be_operation(const struct fields *fields) {
     const struct field *field = &fields->all[i];
     if (text_begins(field->path, text_of("Input")))
       return true;
-    own += field->is_renamed ? field->role <= FIELD_F : has_word(OWN_NAMES, field->path);
-    has_type |= has_word(TYPES, without_quotes(field->json));
-    has_function |= function_named(without_quotes(field->json)) != FUNCTION_OTHER;
+    own += field->role <= FIELD_F && (field->is_renamed || has_word(OWN_NAMES, field->path));
+  }
+  if (own >= 2 && fields_get(fields, FIELD_PROCESS).data)
+    return true;
+  for (size_t i = 0; i < fields->count; i++) {
+    has_type |= has_word(TYPES, without_quotes(fields->all[i].json));
+    has_function |= function_named(without_quotes(fields->all[i].json)) != FUNCTION_OTHER;
   }
   const bool has_time = fields_get(fields, FIELD_CALL).data || fields_get(fields, FIELD_RETURN).data;
-  return (own >= 2 && (has_function || fields_get(fields, FIELD_PROCESS).data)) ||
-         (has_function && (has_type || has_time)) || (has_time && fields_get(fields, FIELD_F).data) ||
-         fields_are_record(fields);
+  return (has_function && (own >= 2 || has_type || has_time)) ||
+         (has_time && fields_get(fields, FIELD_F).data) || fields_are_record(fields);
 }
 
 bool fields_are_operation(const struct fields *fields) {

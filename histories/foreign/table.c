@@ -48,13 +48,15 @@ static const char *take_quoted(const char *at, const char *end, struct cells *ce
   return at;
 }
 
-/* Reads an unquoted cell. A separator between brackets does not end it. */
+/* Reads an unquoted cell. A separator inside a list or a map does not end it. */
 static const char *take_plain(const char *at, const char *end, char separator, struct bytes *cell) {
   static const int8_t nesting[256] = {['['] = 1, ['{'] = 1, [']'] = -1, ['}'] = -1};
+  /* A bracket in other text, such as a terminal colour, need not be closed. */
+  const int nests = at < end && (nesting[(unsigned char)*at] > 0 || *at == '#');
   int depth = 0;
   const char *start = at;
   for (; at < end && *at != '\n' && (*at != separator || depth > 0); at++)
-    depth += nesting[(unsigned char)*at];
+    depth += nests * nesting[(unsigned char)*at];
   bytes_append(cell, start, (size_t)(at - start));
   return at;
 }
@@ -86,11 +88,11 @@ static const char *take_row(const char *at, const char *end, char separator, str
 /* Returns a cell, or an empty text if it is an unquoted marker for a missing value. Blanks between its quotes
  * belong to its value. */
 static struct text known_cell_at(const struct cells *cells, int number) {
-  const struct text cell = cell_at(cells, number);
   if (number >= 0 && (size_t)number < cells->count && cells->quoted[number]) {
     const size_t begin = number > 0 ? cells->ends[number - 1] : 0;
     return text_make((const char *)cells->bytes.data + begin, cells->ends[number] - begin);
   }
+  const struct text cell = cell_at(cells, number);
   return cell.size > 0 && is_missing(cell) ? text_make("", 0) : cell;
 }
 

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "histories/foreign/recorders.h"
 #include "histories/foreign/resemblance.h"
 #include "histories/foreign/rows.h"
 #include "histories/foreign/torn.h"
@@ -43,6 +44,14 @@ void translation_end_line(struct translation *translation, const char *at) {
     foreign->unordered_line = place.line;
   foreign->sets = 0;
   foreign_take_line(foreign, place);
+}
+
+void translation_end_logged_line(struct translation *translation, const char *at) {
+  const size_t size = translation_place(translation, at).column - (size_t)1;
+  if (size <= PREFIX_MAX && !memchr(at - size, '}', size))
+    append_logged_time(&translation->foreign->lines, translation->foreign->line_start,
+                       text_make(at - size, size));
+  translation_end_line(translation, at);
 }
 
 bool is_fence(const char *line, const char *end) {

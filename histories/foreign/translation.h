@@ -2,7 +2,12 @@
 #ifndef ASSAY_HISTORIES_FOREIGN_TRANSLATION_H
 #define ASSAY_HISTORIES_FOREIGN_TRANSLATION_H
 
+#include <string.h>
+
 #include "histories/foreign/foreign.h"
+
+/* The longest prefix that a logger is taken to write before an operation */
+#define PREFIX_MAX 200
 
 /* The state of a translation. Positions must be requested in order, so that lines are counted in one pass. */
 struct translation {
@@ -17,11 +22,17 @@ struct translation {
   const char *taken;     /* The end of the last complete operation */
 };
 
+static inline bool holds(const char *at, const char *end, const char *word) {
+  return memmem(at, (size_t)(end - at), word, strlen(word)) != NULL;
+}
+
 struct text_place translation_place(struct translation *translation, const char *at);
 /* Returns the name of the first member of the object or map at `at`, as it is written. */
 struct text translation_first_name(const struct translation *translation, const char *at);
 /* Ends the current output line, and records `at` as its origin. */
 void translation_end_line(struct translation *translation, const char *at);
+/* The same for an operation in a log. It gets the time in the logger's prefix. */
+void translation_end_logged_line(struct translation *translation, const char *at);
 /* Records the first non-blank line between two operations, or between an operation and an end of the file.
  * `from` and `to` delimit the gap. Text on the same line as an operation does not count. */
 void translation_note_text(struct translation *translation, const char *from, const char *to);
@@ -43,6 +54,9 @@ const char *translation_take_object(const char *at, const char *end, struct byte
 
 /* Translates Jepsen's log, or other text that contains operations. */
 int translate_log(struct translation *translation, struct error *error);
+
+/* Translates the maps and objects of a log. */
+int translate_maps(struct translation *translation, struct error *error);
 
 /* Translates JSON lines with records, up to the first line that is neither an object nor plain text. */
 void translate_record_lines(struct translation *translation);

@@ -296,11 +296,11 @@ Test(envelopes, an_operation_is_read_as_it_stands) {
 
 Test(envelopes, different_cells_stay_different) {
   static const char *const cells[] = {"a",       "\"a \"",  "\" a\"", "\"a,\"", "\",a\"",
-                                      "\"a;b\"", "a\u00A0", "7",      "007"};
+                                      "\"a;b\"", "a\u00A0", "7",      "007",    "\x1B[1ma"};
   struct bytes text = {0};
-  bytes_append_format(&text, "process,type,f,value\r\n");
+  bytes_append_format(&text, "process,type,value,f\r\n");
   for (size_t i = 0; i < ARRAY_SIZE(cells); i++)
-    bytes_append_format(&text, "%zu,invoke,write,%s\r\n", i, cells[i]);
+    bytes_append_format(&text, "%zu,invoke,%s,write\r\n", i, cells[i]);
   struct history *history = parsed_bytes(text.data, text.size, NULL);
   for (size_t i = 0; i < ARRAY_SIZE(cells); i++)
     for (size_t j = 0; j < i; j++)
