@@ -42,6 +42,15 @@ static struct text end_copy(struct envelope_scan *scan) {
 
 /* ---- Finding envelopes ---- */
 
+/* Returns true if `other` has all the operations of `json`, as when a logger keeps a message with and without
+ * its prefix. */
+static bool repeats(struct text json, struct text other) {
+  const char *begin = memchr(json.data, '{', json.size), *end = memrchr(json.data, '}', json.size);
+  if (!begin || !end || end < begin || *json.data != '"')
+    return text_equal(json, other);
+  return memmem(other.data, other.size, begin, (size_t)(end - begin)) != NULL;
+}
+
 /* Takes the member as the envelope's contents if it resembles an operation. */
 static void consider(struct envelope_scan *scan, const struct field *field) {
   if (!resembles_operation(field->json, renames_of(scan)))
@@ -49,7 +58,7 @@ static void consider(struct envelope_scan *scan, const struct field *field) {
   if (!scan->name.data) {
     scan->name = field->path;
     scan->inside = field->json;
-  } else if (!text_equal(field->json, scan->inside)) {
+  } else if (!repeats(field->json, scan->inside) && !repeats(scan->inside, field->json)) {
     scan->other = field->path;
   }
 }
@@ -59,7 +68,7 @@ static void find_inside(struct envelope_scan *scan, struct text usual) {
   const struct field *of_usual = NULL;
   for (size_t i = 0; i < scan->fields.count; i++) {
     const struct field *field = &scan->fields.all[i];
-    if (field->role == FIELD_TIME && !scan->time.data)
+    if (!scan->time.data && (field->role == FIELD_TIME || strcasestr(field->path.data, "timestamp")))
       scan->time = time_find(field->json);
     if (text_equal(field->path, usual))
       of_usual = field;
@@ -101,7 +110,8 @@ static enum item_kind take_object(struct envelope_scan *scan, struct text usual)
     find_inside(scan, usual);
   if (scan->inside.data)
     return ITEM_ENVELOPE;
-  return resembles_operation(text_of_bytes(&scan->json), renames_of(scan)) ? ITEM_OPERATION : ITEM_OBJECT;
+  return fields_are_header(&scan->fields) || fields_may_be_operation(&scan->fields) ? ITEM_OPERATION
+                                                                                    : ITEM_OBJECT;
 }
 
 /* Returns true if the string at `scan->item` is an envelope. */

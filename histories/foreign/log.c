@@ -266,7 +266,7 @@ static int translate_places(struct translation *translation, const struct place_
       return translation_end_torn(translation, place->process, NULL, place->process, problem, error);
     if (problem)
       return translation_defect(translation, place->process, problem, error);
-    translation_end_logged_line(translation, place->process);
+    translation_end_logged_line(translation, translation->begin, place->process);
   }
   return 0;
 }

@@ -7,6 +7,9 @@
 #include "histories/jscan.h"
 #include "histories/records/records.h"
 
+/* The longest prefix that a logger is taken to write before an operation */
+#define PREFIX_MAX 200
+
 /* Returns true if the object from `offset` to the end of the lines is a header or may be an operation. */
 static bool belongs_to_history(const struct translation *translation, size_t offset) {
   struct fields *fields = &translation->foreign->fields;
@@ -101,8 +104,12 @@ int translate_maps(struct translation *translation, struct error *error) {
         !after && (previous ? text_equal(translation_first_name(translation, at),
                                          translation_first_name(translation, previous))
                             : translation->foreign->count > 0 && at == translation->begin);
-    const bool is_damaged = !after && (begins_like_previous || holds(at, line_end, ":process") ||
-                                       holds(at, line_end, "\"process\""));
+    /* A prefix may have braces too, as in {request=7}. */
+    const char *name = translation_first_name(translation, at).data;
+    const bool is_map = name < translation->end && (*name == '"' || *name == ':');
+    const bool is_damaged =
+        !after && is_map &&
+        (begins_like_previous || holds(at, line_end, ":process") || holds(at, line_end, "\"process\""));
     if ((after || is_damaged) && check_skipped(translation, checked, at, error) != 0)
       return ERR_BAD_INPUT;
     if (is_damaged && is_closed(at, line_end))
@@ -114,18 +121,18 @@ int translate_maps(struct translation *translation, struct error *error) {
       if (repeats_prefix(translation, at, after))
         return translation_defect(translation, at, PREFIXED_LINES, error);
       translation_note_text(translation, last_end, at);
-      translation_end_logged_line(translation, at);
+      translation_end_logged_line(translation, last_end, at);
       previous = at;
       last_end = after;
       are_objects &= !holds(at, after, ":process");
     } else {
-      const bool is_object = after && *translation_first_name(translation, at).data == '"';
+      const bool is_object = after && *name == '"';
       const char *problem = is_object ? find_unread(translation, size) : NULL;
       if (problem)
         return translation_defect(translation, at, problem, error);
       lines->size = size;
     }
-    if (!after)
+    if (!after && is_map)
       over_lines = false;
     at = after ? after : at + 1;
   }

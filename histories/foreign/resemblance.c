@@ -32,8 +32,10 @@ static const char *skip_mark(const char *at, const char *end) {
   if (*at != '&' && *at != '\x1B')
     return at;
   const size_t longest = 12, left = (size_t)(end - at);
-  const char *last = memchr(at, *at == '&' ? ';' : 'm', left < longest ? left : longest);
-  return last ? last + 1 : at;
+  for (size_t i = 1; i < left && i < longest; i++)
+    if (*at == '&' ? at[i] == ';' : isalpha((unsigned char)at[i]))
+      return at + i + 1;
+  return at;
 }
 
 /* Skips marks and blanks. */
@@ -79,8 +81,7 @@ bool resembles_columns(struct text text) {
   return false;
 }
 
-/* Returns where the value begins if the word is written as the name of a member, and NULL otherwise. Prose
- * and `name=value` do not count, because programs often describe their operations in that way too. */
+/* Returns where the value begins if the word is a quoted name or a keyword, and NULL otherwise. */
 static const char *value_of_name(struct text word, struct text text) {
   const char *end = end_of(text), *colon = skip_marks(end_of(word), end);
   const bool is_quoted = end_of(word) < end && skip_mark(end_of(word), end) > end_of(word);
@@ -108,7 +109,7 @@ static enum field_role role_of_name(struct text name) {
 static bool has_name_or_keyword(struct text text) {
   for (const char *at = text.data; (at = memchr(at, ':', (size_t)(end_of(text) - at))) != NULL; at++)
     if ((at + 1 < end_of(text) && isalpha((unsigned char)at[1])) || (at > text.data && !is_in_word(at[-1])) ||
-        (at > text.data && at[-1] == 'm')) /* The end of a colour */
+        (at > text.data && strchr("mK", at[-1]))) /* The end of a colour */
       return true;
   return false;
 }
@@ -123,15 +124,27 @@ static bool has_type_or_function(struct text text) {
   return false;
 }
 
-bool resembles_operation(struct text text, const struct name_map *renames) {
-  const unsigned record = 1u << FIELD_CALL | 1u << FIELD_RETURN, telling = 1u << FIELD_PROCESS |
-                                                                           1u << FIELD_TYPE | 1u << FIELD_F |
-                                                                           1u << FIELD_DURATION | record;
+/* Prose and other logs have many names without quotes, so only all three of an operation count, as in
+ * "process=1 type=ok f=read". */
+static bool has_bare_names(struct text text) {
+  if (!memmem(text.data, text.size, "process", strlen("process")))
+    return false;
+  unsigned roles = 0;
+  for (struct text word = next_word(text.data, end_of(text)); word.size > 0;
+       word = next_word(end_of(word), end_of(text)))
+    if (end_of(word) < end_of(text) && (*end_of(word) == '=' || *end_of(word) == ':'))
+      roles |= 1u << field_role_named(word);
+  const unsigned needed = 1u << FIELD_PROCESS | 1u << FIELD_TYPE | 1u << FIELD_F;
+  return (roles & needed) == needed;
+}
+
+static bool has_quoted_names(struct text text, const struct name_map *renames) {
+  const unsigned record = 1u << FIELD_CALL | 1u << FIELD_RETURN;
+  const unsigned telling =
+      1u << FIELD_PROCESS | 1u << FIELD_TYPE | 1u << FIELD_F | 1u << FIELD_DURATION | record;
   const char *end = end_of(text);
   unsigned certain = 0, all = 0; /* Bit sets of roles */
-  bool has_value = false;
-  if (!has_name_or_keyword(text))
-    return false;
+  bool has_value = false, has_numbered_process = false;
   for (struct text word = next_word(text.data, end); word.size > 0; word = next_word(end_of(word), end)) {
     const char *value = value_of_name(word, text);
     if (!value)
@@ -144,14 +157,22 @@ bool resembles_operation(struct text text, const struct name_map *renames) {
     all |= 1u << role & telling;
     if ((1u << role & telling) && (given.data || has_word(OWN_NAMES, word)))
       certain |= 1u << role;
+    has_numbered_process |= role == FIELD_PROCESS && value < end && isdigit((unsigned char)*value);
+    const bool has_own_names = __builtin_popcount(certain) >= 2;
+    /* The front of a line that was cut, or the back of a record */
+    if ((has_own_names && has_numbered_process) || (has_value && (all & record) == record))
+      return true;
     /* Two guessed names are too few: any web server logs a "method" and a "status". */
-    const bool has_own_names =
-                   __builtin_popcount(certain) >= 2 && (has_value || (certain & 1u << FIELD_PROCESS)),
-               is_record = has_value && (all & record) == record;
-    if (has_own_names || is_record || __builtin_popcount(all) >= 3)
+    const bool is_back = has_value && (has_own_names || (certain & 1u << FIELD_F));
+    if (is_back || (has_own_names && (certain & 1u << FIELD_PROCESS)) || __builtin_popcount(all) >= 3)
       return (all & 1u << FIELD_CALL) || has_type_or_function(text);
   }
-  return resembles_columns(text);
+  return false;
+}
+
+bool resembles_operation(struct text text, const struct name_map *renames) {
+  return (has_name_or_keyword(text) && (has_quoted_names(text, renames) || resembles_columns(text))) ||
+         has_bare_names(text);
 }
 
 /* ---- Objects ---- */
@@ -205,9 +226,9 @@ bool fields_hold_operation(const struct fields *fields, const struct name_map *r
 
 /* ---- Advice ---- */
 
-static bool is_utf8_text(struct text text) {
+static bool is_utf8(struct text text) {
   for (size_t at = 0, length; at < text.size; at += length) {
-    length = text.data[at] == '\0' ? 0 : utf8_length(text.data + at, text.size - at);
+    length = utf8_length(text.data + at, text.size - at);
     if (length == 0)
       return false;
   }
@@ -218,18 +239,21 @@ const char *conversion_advice(struct text line) {
   static const struct {
     const char *sign, *advice;
   } causes[] = {
-      {"\x1B[", "; it has terminal colours, which sed 's/\\x1b\\[[0-9;]*m//g' removes"},
+      {"\x1B[", "; it has terminal colours, which sed 's/\\x1b\\[[0-9;]*[mK]//g' removes"},
       {"&quot;", "; it has HTML entities, which sed 's/&quot;/\"/g' converts"},
       {"\u201D:", "; it has typographic quotes, which sed 's/\u201C/\"/g; s/\u201D/\"/g' converts"},
       {"\"\":", "; it is quoted as a cell of CSV, which sed 's/^\"//; s/\",*$//; s/\"\"/\"/g' undoes"},
       {"':", "; it has a Python dictionary, so write it with json.dumps()"},
       {"\u00A0", "; it has no-break spaces, which sed 's/\\xc2\\xa0/ /g' converts"},
+      {"type=", "; name=value is not read, so log each operation as JSON"},
       {"NaN", "; JSON has no NaN, which jq -c . converts to null"},
       {"Infinity", "; JSON has no Infinity, which jq -c . converts to a number"},
   };
-  if (!is_utf8_text(line))
-    return "; this is not UTF-8 text, and the command file shows what it is: unpack an archive, or convert text "
-           "with iconv -f UTF-16 -t UTF-8 (or -f LATIN1)";
+  if (memchr(line.data, '\0', line.size))
+    return "; this is not UTF-8 text, and the command file shows what it is: unpack an archive, or convert text with a "
+           "command such as iconv -f UTF-16 -t UTF-8";
+  if (!is_utf8(line))
+    return "; this is not UTF-8 text: convert it with a command such as iconv -f LATIN1 -t UTF-8";
   for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
     if (memmem(line.data, line.size, causes[i].sign, strlen(causes[i].sign)))
       return causes[i].advice;

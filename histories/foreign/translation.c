@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "histories/foreign/recorders.h"
 #include "histories/foreign/resemblance.h"
@@ -46,11 +47,11 @@ void translation_end_line(struct translation *translation, const char *at) {
   foreign_take_line(foreign, place);
 }
 
-void translation_end_logged_line(struct translation *translation, const char *at) {
-  const size_t size = translation_place(translation, at).column - (size_t)1;
-  if (size <= PREFIX_MAX && !memchr(at - size, '}', size))
-    append_logged_time(&translation->foreign->lines, translation->foreign->line_start,
-                       text_make(at - size, size));
+void translation_end_logged_line(struct translation *translation, const char *after_last, const char *at) {
+  const size_t in_line = translation_place(translation, at).column - (size_t)1;
+  const size_t size = MIN(in_line, (size_t)(at - after_last));
+  append_logged_time(&translation->foreign->lines, translation->foreign->line_start,
+                     text_make(at - size, size));
   translation_end_line(translation, at);
 }
 

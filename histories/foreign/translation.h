@@ -6,9 +6,6 @@
 
 #include "histories/foreign/foreign.h"
 
-/* The longest prefix that a logger is taken to write before an operation */
-#define PREFIX_MAX 200
-
 /* The state of a translation. Positions must be requested in order, so that lines are counted in one pass. */
 struct translation {
   const char *name;
@@ -31,8 +28,9 @@ struct text_place translation_place(struct translation *translation, const char 
 struct text translation_first_name(const struct translation *translation, const char *at);
 /* Ends the current output line, and records `at` as its origin. */
 void translation_end_line(struct translation *translation, const char *at);
-/* The same for an operation in a log. It gets the time in the logger's prefix. */
-void translation_end_logged_line(struct translation *translation, const char *at);
+/* The same for an operation in a log. It gets the time in its line's prefix, which begins at `after_last` or
+ * later. */
+void translation_end_logged_line(struct translation *translation, const char *after_last, const char *at);
 /* Records the first non-blank line between two operations, or between an operation and an end of the file.
  * `from` and `to` delimit the gap. Text on the same line as an operation does not count. */
 void translation_note_text(struct translation *translation, const char *from, const char *to);

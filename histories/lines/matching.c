@@ -86,10 +86,11 @@ static bool find_completion(struct parser *parser, struct parsed_line *line, enu
   if (line->state->phase != PROCESS_OPEN && (line->present & LINE_F))
     supply_invocation(parser, line);
   if (line->state->phase != PROCESS_OPEN)
-    return parser_defect(parser,
-                         "process %s completes an operation that it has not invoked; the "
-                         "invocation must come first",
-                         process_text(line, name, sizeof name));
+    return parser_defect(
+        parser,
+        "process %s completes an operation that it has not invoked; the "
+        "invocation must come first, and tac reverses a log that begins with its newest line",
+        process_text(line, name, sizeof name));
   line->operation = &parser->history->operations[line->state->operation];
   clear(&parser->answer, sizeof parser->answer);
   if (!(line->present & LINE_F) || (line->state->kind == kind && kind != OPERATION_CALL))

@@ -48,6 +48,10 @@ static void journal_line(struct bytes *out, size_t number, struct text line) {
   bytes_append_format(out, "May 01 10:%02zu:07 host-1 jepsen[1234]: %.*s", number, (int)line.size, line.data);
 }
 
+static void context_line(struct bytes *out, size_t number, struct text line) {
+  bytes_append_format(out, "10:00:00 INFO {request=%zu} {} %.*s", number, (int)line.size, line.data);
+}
+
 static void pod_line(struct bytes *out, size_t number, struct text line) {
   bytes_append_format(out, "[pod/jepsen-0/control] 2024-05-01T10:00:%02zu.123%zuZ %.*s", number, number * 37,
                       (int)line.size, line.data);
@@ -118,9 +122,9 @@ static void entities(struct bytes *out, size_t number, struct text line) {
   respell(out, line, '"', (const char *const[2]){"&quot;", "&#34;"});
 }
 
-static wrap_line *const wraps[] = {number_with_tab, number_with_colon, name_and_number, added_line,
-                                   journal_line,    pod_line,          docker_line,     json_string,
-                                   journal_object,  unknown_logger,    logfmt_line};
+static wrap_line *const wraps[] = {context_line, number_with_tab, number_with_colon, name_and_number,
+                                   added_line,   journal_line,    pod_line,          docker_line,
+                                   json_string,  journal_object,  unknown_logger,    logfmt_line};
 
 static struct bytes wrap(struct text text, wrap_line *around) {
   struct bytes out = {0};
@@ -214,6 +218,8 @@ Test(envelopes, no_operation_is_skipped) {
       "{'process': 0, 'type': 'ok', 'f': 'read', 'value': 1}\n",
       "{\u201Cprocess\u201D:0,\u201Ctype\u201D:\u201Cok\u201D,\u201Cf\u201D:\u201Cread\u201D}\n",
       "ss\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":1}\n",
+      "ype\":\"ok\",\"f\":\"read\",\"value\":1}\n",
+      "INFO process=0 type=ok f=read value=1\n",
       "0\u00A0:ok\u00A0:read\u00A01\n",
   };
   for (size_t i = 0; i < ARRAY_SIZE(beginnings); i++)
@@ -309,4 +315,23 @@ Test(envelopes, different_cells_stay_different) {
           "%s and %s", cells[i], cells[j]);
   history_free(history);
   bytes_free(&text);
+}
+
+/* The second operation was logged before the first one, so the file joins two logs. */
+Test(envelopes, the_nearest_time_orders_an_operation) {
+  static const char *const forms[][3] = {
+      {"{\"level\":30,\"time\":179946002900", ",\"op\":", "}\n"},
+      {"{\"__REALTIME_TIMESTAMP\":\"179946002900000", "\",\"op\":", "}\n"},
+      {"179946002900", " INFO ", "\n"},
+      {"store/20260101T090000Z/a.log:2026-01-01 10:00:0", ",000 INFO ", "\n"},
+  };
+  static const int times[] = {7, 8, 1, 2};
+  for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+    struct bytes text = {0};
+    for (int line = 0; line < 4; line++)
+      bytes_append_format(&text, "%s%d%s{\"process\":%d,\"type\":\"%s\",\"f\":\"read\"}%s", forms[i][0],
+                          times[line], forms[i][1], line / 2, line % 2 ? "ok" : "invoke", forms[i][2]);
+    assert_refused_as((const char *)text.data, text.size, "--merge-by-time");
+    bytes_free(&text);
+  }
 }

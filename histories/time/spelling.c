@@ -247,10 +247,19 @@ struct written_time time_read(struct text json, enum time_unit unit) {
   return is_integer ? time_of_integer((int64_t)number, unit) : read_any(json, unit);
 }
 
+/* Returns true for the digits of a Unix time in ms, us or ns. One in seconds looks too much like an id. */
+static bool is_unix_integer(const char *begin) {
+  const size_t digits = strspn(begin, "0123456789");
+  return *begin == '1' && (digits == 13 || digits == 16 || digits == 19);
+}
+
 struct text time_find(struct text text) {
   char copy[2 * SPELLING_MAX + SCAN_SIZE] = "";
+  const size_t size = MIN(text.size, sizeof copy - SCAN_SIZE);
+  const char *original = text.data + text.size - size;
   struct written_time time;
-  memcpy(copy, text.data, MIN(text.size, sizeof copy - SCAN_SIZE));
+  struct text found = {0}, integer = {0};
+  memcpy(copy, original, size);
   for (const char *begin = copy; *begin; begin++) {
     const char *date = begin, *of_day = begin, *number = begin, *end = NULL;
     if (!is_digit(*begin) || (begin > copy && is_digit(begin[-1])))
@@ -261,8 +270,12 @@ struct text time_find(struct text text) {
       end = of_day;
     else if (begin[10] == '.' && take_number(&number, &time) && time.whole > 1000000000)
       end = number;
-    if (end)
-      return text_make(text.data + (begin - copy), (size_t)(end - begin));
+    else if (is_unix_integer(begin))
+      integer = text_make(original + (begin - copy), strspn(begin, "0123456789"));
+    if (end) {
+      found = text_make(original + (begin - copy), (size_t)(end - begin));
+      begin = end - 1;
+    }
   }
-  return (struct text){0};
+  return found.data ? found : integer;
 }

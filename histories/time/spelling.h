@@ -48,7 +48,8 @@ static inline struct written_time time_of_integer(int64_t number, enum time_unit
 
 /* Reads a valid JSON value, which may be absent. A plain number gets `unit`. */
 struct written_time time_read(struct text json, enum time_unit unit);
-/* Returns the first date, time of day or Unix time with a fraction in the text, or an absent text. */
+/* Returns the last date, time of day or Unix time in the text, or an absent text. Whatever collects a log
+ * puts its own time, or a file name, before that of the logger. */
 struct text time_find(struct text text);
 
 #endif
