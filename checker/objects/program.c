@@ -242,6 +242,23 @@ static void warn_of_failures(const struct program_model *own, struct warnings *w
   text_table_free(&errors);
 }
 
+/* A model that declares reads needs them, unless another call returned something that it can check. */
+static void warn_of_no_read(const struct program_model *own, struct warnings *warnings) {
+  const struct history *history = own->history;
+  if (own->reads.count == 0 || history->conventions.consistency.level == CONSISTENCY_WRITES)
+    return;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    const struct text result = operation_output(at);
+    const bool has_result = !spells_null(result) && !text_equal(result, operation_input(at));
+    if (at->outcome == OUTCOME_OK && (has_result || words_have(&own->reads, at->arguments->function.data)))
+      return;
+    if (at->outcome == OUTCOME_FAIL && model_checks_failure(&own->model, at))
+      return;
+  }
+  warnings_add(warnings, warning_gap_if(!history_is_example(history), WARNING_NOTHING_OBSERVED),
+               "no read succeeded and no other call had a result, so the verdict says little");
+}
+
 int check_with_program(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
   static const struct model_entry entry = {.name = PROGRAM_MODEL_NAME, .spans_keys = true};
@@ -270,8 +287,10 @@ int check_with_program(const struct history *history, const struct check_options
     status = error_set(error, own.failure.code, "%s", own.failure.message);
   }
   result->peak_bytes += own.used_bytes;
-  if (status == 0 && result->verdict == VERDICT_VALID)
+  if (status == 0 && result->verdict == VERDICT_VALID) {
     warn_of_failures(&own, &result->warnings);
+    warn_of_no_read(&own, &result->warnings);
+  }
   if (status == 0 && result->verdict == VERDICT_INVALID && own.has_answered_unknown[false] &&
       !own.has_answered_unknown[true])
     warnings_add(

@@ -142,6 +142,27 @@ static void warn_of_missed_writes(const struct lists *lists, struct warnings *wa
       words.key.text, count);
 }
 
+/* Each key leaves its last few writes unread, which is not worth a warning. */
+static void warn_of_unread_writes(const struct lists *lists, struct warnings *warnings) {
+  const struct operation *operations = lists->history->operations;
+  const struct list_step *const end = lists->steps + lists->step_count;
+  uint32_t *read_until = xcalloc(lists->key_count + 1, sizeof *read_until), writes = 0, unread = 0;
+  for (const struct list_step *step = lists->steps; step < end; step++)
+    if (!step->is_append && operations[step->transaction].outcome == OUTCOME_OK)
+      read_until[step->key] = MAX(read_until[step->key], operations[step->transaction].complete_event);
+  for (const struct list_step *step = lists->steps; step < end; step++)
+    if (step->is_append && operations[step->transaction].outcome == OUTCOME_OK) {
+      writes++;
+      unread += operations[step->transaction].invoke_event >= read_until[step->key];
+    }
+  free(read_until);
+  if (unread >= MANY_TRIES && 2 * (uint64_t)unread > writes)
+    warnings_add(warnings, WARNING_UNREAD_WRITES,
+                 "no successful read follows %" PRIu32 " of the %" PRIu32
+                 " committed writes, so their loss would not show; read each key after its writes",
+                 unread, writes);
+}
+
 /* Returns true if a write to a register, or a list's first element was read by another transaction than its
  * own. */
 static bool reads_another_transaction(const struct lists *lists) {
@@ -186,4 +207,6 @@ void transactions_add_warnings(const struct lists *lists, struct check_result *r
         &result->warnings, code,
         "no read shows any %s of another transaction, so the verdict says little; read each key after its %ss",
         write, write);
+  else if (!history->lacks_invocations)
+    warn_of_unread_writes(lists, &result->warnings);
 }

@@ -60,12 +60,25 @@ static bool is_checked_failure(const struct function_slot *slot, const struct op
                       : operation_observes_state(operation));
 }
 
-static bool says_unavailable(struct text error) {
-  static const char *const words[] = {"timeout", "timed", "unavailable", "connect", "leader"};
-  for (size_t i = 0; error.data && i < ARRAY_SIZE(words); i++)
-    if (strcasestr(error.data, words[i]))
+static bool mentions_any(struct text error, const char *const *words) {
+  for (; error.data && *words; words++)
+    if (strcasestr(error.data, *words))
       return true;
   return false;
+}
+
+/* Returns true if a failure is a correct system's answer, and not a sign that it did not work. */
+static bool is_normal_refusal(const struct function_slot *slot, bool is_read,
+                              const struct operation *operation) {
+  static const char *const of_state[] = {"full", "duplicate", "exists", "lock wait", NULL};
+  static const char *const of_outage[] = {"timeout", "timed",    "unavailable", "connect",
+                                          "leader",  "internal", "implemented", NULL};
+  const struct text error = operation_output(operation);
+  if (operation->outcome != OUTCOME_FAIL)
+    return false;
+  if (!is_read && mentions_any(error, of_state) && !mentions_any(error, (const char *const[]){"disk", NULL}))
+    return true;
+  return slot->may_be_refused && !mentions_any(error, of_outage);
 }
 
 static void count_operation(struct counting *counting, const struct operation *operation) {
@@ -83,8 +96,7 @@ static void count_operation(struct counting *counting, const struct operation *o
     return;
   function->tries++;
   function->results += has_result;
-  const bool is_refusal = !has_result && slot->may_be_refused && operation->outcome == OUTCOME_FAIL &&
-                          !says_unavailable(operation_output(operation));
+  const bool is_refusal = !has_result && is_normal_refusal(slot, function->is_read, operation);
   const bool has_ended = operation->complete_event != NO_EVENT;
   outcomes->refusals += is_refusal;
   function->refusals += is_refusal;
@@ -105,6 +117,7 @@ static void count_operation(struct counting *counting, const struct operation *o
   add_attempt(&outcomes->all, true, has_result);
   add_attempt(&outcomes->writes, writes, is_ok);
   add_attempt(&outcomes->reads, reads, has_result);
+  outcomes->unanswered_writes += writes && !has_result && !is_refusal;
 }
 
 struct outcomes outcomes_count(const struct history *history, const struct model_entry *model) {
@@ -128,7 +141,7 @@ static void add_function_warning(const struct outcomes *outcomes, const struct f
   if (function->tries > 0 && (function->results == 0 || is_always_refused)) {
     /* A cas or a lock may be refused many times, but not without end if no refusal can be checked. */
     const bool is_gap =
-        unanswered >= MANY_TRIES || (function->results == 0 && function->tries >= FLOOR_DEFAULT);
+        unanswered >= MANY_TRIES || (function->results == 0 && function->tries >= 3 * MANY_TRIES);
     warnings_add(warnings, warning_gap_if(is_gap, WARNING_FAILING_FUNCTION), "%s never succeeded in %s",
                  name.text, quantity_of(function->tries, "call").text);
   } else if (function->misses >= MANY_TRIES || function->since_result >= FLOOR_DEFAULT) {
@@ -138,8 +151,7 @@ static void add_function_warning(const struct outcomes *outcomes, const struct f
     const bool went_on = outcomes->all.succeeded - function->results_before_stop >= MANY_TRIES,
                is_most =
                    function->since_result >= FLOOR_DEFAULT && 2 * function->since_result > function->tries;
-    const bool is_long =
-        is_most || (went_on && is_much_of((uint64_t)function->since_result, (uint64_t)function->tries));
+    const bool is_long = is_most || (went_on && 4 * function->since_result > function->tries);
     warnings_add(
         warnings, warning_gap_if(is_long && function->misses >= MANY_TRIES, WARNING_STOPPED_FUNCTION),
         "%s stopped working: its last %s calls had no result", name.text, COUNT_TEXT(function->since_result));
@@ -162,6 +174,11 @@ void outcomes_add_warnings(const struct outcomes *outcomes, struct warnings *war
     warnings_add(warnings, warning_gap_if(is_gap, WARNING_FEW_RESULTS),
                  "only %s of %s operations had a result that can be checked", COUNT_TEXT(all.succeeded),
                  COUNT_TEXT(all.tried));
+  /* The function "txn" has both reads and writes, and its reads can hide that nearly no write works. */
+  if (!has_few && outcomes->count == 1 && outcomes->unanswered_writes >= FLOOR_DEFAULT &&
+      10 * writes < outcomes->unanswered_writes && writes < FLOOR_DEFAULT)
+    warnings_add(warnings, WARNING_FEW_RESULTS, "only %s of %s writes succeeded", COUNT_TEXT(writes),
+                 COUNT_TEXT(outcomes->writes.tried));
   /* Of a model with very many functions, only those are named that were called often enough for a gap. */
   for (size_t i = 0; i < outcomes->count; i++)
     if (i < FUNCTIONS_SHOWN || outcomes->functions[i].tries >= MANY_TRIES)

@@ -27,6 +27,7 @@ struct outcomes {
   struct attempts all, writes, reads; /* A transaction may be both a write and a read. */
   int64_t
       refusals; /* Failures without a result that may be normal, as aborts and attempts at a held lock are */
+  int64_t unanswered_writes;  /* Those without a result, apart from normal refusals */
   struct attempts final_keys; /* The keys of the marked final reads (losses/marked.h) */
 };
 

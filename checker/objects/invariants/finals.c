@@ -36,6 +36,15 @@ struct final_reads final_reads_make(const struct history *history) {
     }
     *last = i;
   }
+  /* A node whose reads failed from early on has no final read either. */
+  for (uint32_t i = finals.are_marked ? 0 : (uint32_t)history->count; i-- > 0;) {
+    const struct operation *at = &history->operations[i];
+    if (at->node == NO_NODE || !function_answers(at->arguments->function))
+      continue;
+    uint32_t *last = key_table_place(&seen, reader_of(history, at));
+    finals.failed += *last == NONE && at->outcome != OUTCOME_OK;
+    *last = i;
+  }
   key_table_free(&seen);
   return finals;
 }

@@ -96,19 +96,26 @@ static void add_undelivered(const struct history *history, const struct objects 
                  advice);
 }
 
-/* ---- Sets and counters ---- */
+/* ---- Other objects ---- */
+
+/* Returns true if the result of the call depends on the whole state of its object, unlike that of "contains".
+ */
+static bool shows_state(const struct objects *objects, const struct call *call) {
+  const enum object_kind kind = objects->model->entry->kind;
+  if (kind == OBJECT_SET || kind == OBJECT_BANK)
+    return call->outcome == OUTCOME_OK && objects_function(objects, call) == FUNCTION_READ;
+  return call->outcome != OUTCOME_INFO && (call->effect == EFFECT_NONE || call->effect == EFFECT_ANY);
+}
 
 /* A load that reads all the time leaves its last few writes unread, which is not worth a warning. */
 static void add_unread(const struct history *history, const struct objects *objects,
                        struct warnings *warnings) {
-  const bool is_counter = objects->model->entry->kind == OBJECT_COUNTER;
   uint32_t acknowledged = 0, unread = 0, first = NO_OPERATION, last_read_until = 0;
   for (const struct object_calls *part = objects->parts; part < objects->parts + objects->part_count;
        part++) {
     uint32_t read_until = 0; /* The end of the last read */
     for (const struct call *call = part->calls + part->given; call < part->calls + part->count; call++)
-      if (call->outcome == OUTCOME_OK && call->complete >= read_until &&
-          (objects_function(objects, call) == FUNCTION_READ || (is_counter && call->effect == EFFECT_ANY)))
+      if (shows_state(objects, call) && call->complete >= read_until)
         read_until = call->complete + 1;
     last_read_until = MAX(last_read_until, read_until);
     for (const struct call *call = part->calls + part->given; call < part->calls + part->count; call++) {
@@ -128,10 +135,16 @@ static void add_unread(const struct history *history, const struct objects *obje
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++)
     at_end += call->operation != NO_OPERATION && call->outcome == OUTCOME_OK && call->effect != EFFECT_NONE &&
               call->invoke >= last_read_until;
-  const bool has_failed = has_failed_last_read(history), is_most = 2 * (uint64_t)unread > acknowledged;
-  const bool is_gap = has_failed ? is_much_of(unread, acknowledged)
-                                 : unread >= MANY_TRIES && (is_most || is_much_of(at_end, acknowledged));
-  if (is_gap || is_most || has_failed)
+  /* A set or a counter keeps every write, and its test ends with a read. One of registers ends at any time.
+   */
+  const enum object_kind kind = objects->model->entry->kind;
+  const bool keeps_all = kind == OBJECT_SET || kind == OBJECT_COUNTER;
+  const bool has_failed = keeps_all && has_failed_last_read(history),
+             is_most = 2 * (uint64_t)unread > acknowledged;
+  const bool is_long_end = at_end >= MANY_TRIES && is_much_of(at_end, acknowledged);
+  const bool is_gap =
+      has_failed ? is_much_of(unread, acknowledged) : is_long_end || (is_most && unread >= MANY_TRIES);
+  if (is_gap || (keeps_all && is_most) || has_failed)
     warnings_add(warnings, warning_gap_if(is_gap, WARNING_UNREAD_WRITES),
                  "index %" PRIu64 ": no successful read follows this write (%" PRIu32 " of the %" PRIu32
                  " acknowledged ones), so its loss would not show; repeat the last read until it succeeds",
@@ -144,7 +157,8 @@ void unseen_add_warnings(const struct history *history, const struct objects *ob
   const enum consistency_level level = history->conventions.consistency.level;
   if (kind == OBJECT_ITEMS)
     add_undelivered(history, objects, warnings);
-  else if ((kind == OBJECT_SET || kind == OBJECT_COUNTER) && level != CONSISTENCY_EVENTUAL &&
-           !warnings_have(warnings, WARNING_NOTHING_OBSERVED))
+  const bool is_read = kind == OBJECT_SET || kind == OBJECT_COUNTER || kind == OBJECT_BANK ||
+                       ((kind == OBJECT_REGISTER || kind == OBJECT_KEY) && level != CONSISTENCY_WRITES);
+  if (is_read && level != CONSISTENCY_EVENTUAL && !warnings_have(warnings, WARNING_NOTHING_OBSERVED))
     add_unread(history, objects, warnings);
 }

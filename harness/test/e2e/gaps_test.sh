@@ -29,11 +29,28 @@ cas_ends() { op $((100 + $2)) cas "[99 $2]" "$1" "[99 $2]"; }
 { each 1 20 pair && each 1 10 cas_ends info; } >h && gap failing-function
 { each 1 20 pair && each 1 10 cas_ends fail; } >h && passes
 { each 1 20 pair && each 21 40 write_alone; } >h && gap stopped-function
+refused() { op 0 put 2 fail 2 ":error $1" && op 1 get nil ok 1; }
+{ did 0 put 1 && each 1 20 refused '"already exists"'; } >h && passes --keys none
+{ did 0 put 1 && each 1 20 refused '"disk full"'; } >h && gap stopped-function --keys none
 { each 1 20 pair && each 21 35 times_out write && each 1 15 read_fails; } >h && passes # It ends during a fault.
 
 # ---- Writes that no read shows ----
 { did 0 add 0 && saw 1 '[0]' && each 1 20 did 0 add; } >h && gap unread-writes
 { each 1 20 did 0 add && saw 1 "[$(seq -s ' ' 20)]" && did 0 add 21 && read_fails; } >h && passes
+put() { did 0 put 1 ":key $1"; }
+get() { op 1 get nil ok 1 ":key $1"; }
+{ each 1 30 put && each 1 5 get; } >h && gap unread-writes
+{ each 1 30 put && each 1 25 get; } >h && passes
+append_to() { did 0 txn "[[:append $1 1]]"; }
+read_list() { op 1 txn "[[:r $1 nil]]" ok "[[:r $1 [1]]]"; }
+{ each 1 30 append_to && each 1 5 read_list; } >h && gap unread-writes
+{ each 1 30 append_to && each 1 25 read_list; } >h && passes
+append_ends() { op $((100 + $3)) txn "[[:append $3 1]]" "$1" "[[:append $3 1]]" ":error $2" && read_list 1; }
+{ append_to 1 && each 2 101 append_ends info :timeout; } >h && gap few-results
+{ append_to 1 && each 2 101 append_ends fail :conflict; } >h && passes
+replica() { op 2 read nil "$1" "$2" ':node "n2"' && did 0 broadcast 1 && saw 1 '[1]' ':node "n1"'; }
+replica fail nil >h && gap failed-final-reads
+saw 2 '[1]' ':node "n2"' >>h && passes
 append() { did 0 txn "[[:append 1 $2]]" && op 1 txn '[[:r 1 nil]]' ok "[[:r 1 [$(seq -s ' ' "$(($1))")]]]"; }
 each 1 12 append 1 >h && gap missed-writes --consistency serializable
 each 1 12 append i-1 >h && passes --consistency serializable
@@ -48,6 +65,10 @@ op 1 dequeue nil fail nil ':error :empty' >>h && gap undelivered-items --model a
 log_of() { did 0 append '"a"' && did 0 append '"b"' && op 1 get nil ok "$1" ':final? true' && op 1 get nil ok "$1"; }
 log_of '"a"' >h && gap unread-writes --consistency writes --keys none
 log_of '"ab"' >h && passes --consistency writes --keys none
+
+model=(--model-command "echo '{\"initial\":0,\"reads\":[\"balance\"]}'; sed -u 's/.*/{\"ok\":true,\"state\":0}/'")
+each 1 10 did 0 deposit >h && gap nothing-observed "${model[@]}"
+op 1 balance nil ok 55 >>h && passes "${model[@]}"
 
 # ---- Levels ----
 invent() { did 0 write "$1" && saw 1 9999; }
