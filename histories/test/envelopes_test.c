@@ -15,8 +15,8 @@ static const char *const texts[] = {
 
 /* In these, a line means nothing by itself. */
 static const char *const longer_texts[] = {
-    "[\n  {\n    \"process\": 0,\n    \"type\": \"invoke\",\n    \"f\": \"cas\",\n    \"value\": [\n      \"a, b\",\n"
-    "      2\n    ]\n  },\n  {\n    \"process\": 0,\n    \"type\": \"ok\",\n    \"f\": \"cas\"\n  }\n]\n",
+    ("[\n  {\n    \"process\": 0,\n    \"type\": \"invoke\",\n    \"f\": \"cas\",\n    \"value\": [\n      \"a, b\",\n"
+     "      2\n    ]\n  },\n  {\n    \"process\": 0,\n    \"type\": \"ok\",\n    \"f\": \"cas\"\n  }\n]\n"),
     "{:process 0,\n :type :invoke,\n :f :cas,\n :value [\"a, b\" 2]}\n{:process 0,\n :type :ok,\n :f :cas}\n",
     "{:process 0, :type :invoke, :f :cas, :value [\"a, b\"\n 2]}\n{:process 0, :type :ok, :f :cas}\n",
     "process,type,f,value\n0,invoke,cas,[\"a, b\" 2]\n0,ok,cas,NULL\n",

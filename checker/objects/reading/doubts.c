@@ -87,7 +87,7 @@ static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *do
   doubt->other = history_copy(doubted->history);
   doubt->other->keys = KEYS_IN_VALUES;
   /* A read of one key that returns the pair of another is malformed in that reading, and so not a pass. */
-  doubt->has_doubts = doubted->verdict == VERDICT_VALID && doubt->is_better && !is_lock;
+  doubt->has_doubts = doubted->verdict == VERDICT_VALID && doubt->is_better;
   error_set(&doubt->refusal, ERR_BAD_INPUT,
             "index %" PRIu64
             ": the verdict depends on whether %s names a key; choose with --keys in-values or --keys none",
@@ -463,7 +463,8 @@ bool doubts_next(struct doubts *doubts, const struct history *history, const str
   if (verdict != VERDICT_UNKNOWN && result_doubts_next(&doubts->result_kind, &doubted, doubt))
     return true;
   /* A read's unused argument may be a key, with the same effect as an unused member. */
-  if (verdict == VERDICT_VALID && !objects->model->accumulates && doubts->kind++ == 0) {
+  const enum object_kind kind = objects->model->entry->kind;
+  if (verdict == VERDICT_VALID && (kind == OBJECT_REGISTER || kind == OBJECT_KEY) && doubts->kind++ == 0) {
     *doubt = (struct doubt){0};
     return doubt_keys_in_values(&doubted, doubt);
   }
