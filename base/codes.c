@@ -81,6 +81,7 @@ const struct warning_kind warning_kinds[] = {
 };
 const size_t warning_kind_count = ARRAY_SIZE(warning_kinds);
 
+/* The rows that WARNING_SLIGHT selects */
 static struct warning_kind slight_kinds[WARNING_CODES];
 
 [[gnu::constructor]] static void fill_slight_kinds(void) {

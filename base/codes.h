@@ -3,6 +3,7 @@
 #define ASSAY_BASE_CODES_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 enum line_kind {
   LINE_VIOLATION, /* The system broke its promise. The exit code is 1. */
@@ -55,6 +56,14 @@ enum warning_code {
 static inline enum warning_code warning_gap_if(bool is_gap, enum warning_code code) {
   return is_gap ? code : code | WARNING_SLIGHT;
 }
+
+/* Returns true if `part` is more than the tenth that any test may leave unchecked, as at its end. */
+static inline bool is_much_of(uint64_t part, uint64_t whole) {
+  return 10 * part > whole;
+}
+
+/* So many failures in a row are no accident, and a history with fewer operations is an example. */
+#define MANY_TRIES 10
 
 struct warning_kind {
   const char *code; /* Stable: users name it in --allow */

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
+#include "checker/common/example.h"
+
 struct time_doubts {
   const struct history *history;
   history_checker *check;
@@ -94,7 +96,9 @@ static bool violates(const struct time_doubts *doubts, struct consistency level)
   struct check_result other = {0};
   struct error ignored;
   options.minimise = options.surveys = false;
-  options.time_budget_ns = MAX((doubts->deadline_ns - time_running_ns()) / 4, 1);
+  /* The search without real time can be far harder than the first one, and a correct history pays for it. */
+  const int64_t allowed_ns = NS_PER_S + (int64_t)(4 * doubts->result->seconds * (double)NS_PER_S);
+  options.time_budget_ns = MAX(MIN(doubts->deadline_ns - time_running_ns(), allowed_ns), 1);
   const bool is_invalid =
       doubts->check(reading, &options, &other, &ignored) == 0 && other.verdict == VERDICT_INVALID;
   check_result_free(&other);

@@ -185,9 +185,6 @@ struct history {
   struct history_arena *arena;
 };
 
-/* Returns true for a few operations with hardly any failure, as people write them to try a rule. */
-bool history_is_example(const struct history *history);
-
 /* ---- Building a history in memory (tests, generators, the simulator, the minimiser) ---- */
 
 struct history *history_new(void);

@@ -410,15 +410,3 @@ bool operation_observes_state(const struct operation *operation) {
     return answer_is_observation(operation->answer->code);
   return any_model_checks_error(operation->arguments->function, operation_output(operation));
 }
-
-bool history_is_example(const struct history *history) {
-  if (history->count >= MANY_TRIES)
-    return false;
-  size_t failed = 0, unknown = 0;
-  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
-    failed += at->outcome == OUTCOME_FAIL && !operation_observes_state(at);
-    unknown += at->outcome == OUTCOME_INFO;
-  }
-  /* An example may show what a failure means, or how a few unknown outcomes combine. */
-  return failed <= 1 && unknown <= 3;
-}

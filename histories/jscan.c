@@ -41,7 +41,9 @@ static int hexadecimal(const char *at) {
   return value;
 }
 
-size_t jscan_escape_length(const char *at) {
+/* Returns the length of the escape whose backslash is at `at`, or 0 if it is malformed. A surrogate is valid
+ * only in a pair. */
+static size_t jscan_escape_length(const char *at) {
   assert(*at == '\\');
   if (at[1] != '\0' && strchr("\"\\/bfnrt", at[1]))
     return 2;

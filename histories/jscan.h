@@ -98,10 +98,6 @@ bool jscan_members(struct text object, const char *const *names, size_t count, s
  * 1, or 0 if the value is not a list. */
 size_t jscan_items(struct text value, struct text *items, size_t most);
 
-/* Returns the length of the escape whose backslash is at `at`, or 0 if it is malformed. A surrogate is valid
- * only in a pair. */
-size_t jscan_escape_length(const char *at);
-
 /* Copies the unescaped string into `out`, which must have space for raw.size bytes. Returns its size. */
 size_t jscan_unescape(const struct jscan_string *string, char *out);
 /* Returns the string without escapes. A string that has escapes is unescaped into the buffer `room` of `size`

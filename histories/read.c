@@ -178,7 +178,7 @@ static int read_text(struct line_source *source, const struct read_options *opti
   /* A logger's objects may look like any JSON format. An operation that is read as it stands prevails. */
   if (format != FORMAT_EDN && format != FORMAT_LOG && envelopes_come_first(lines_beginning(source), options))
     format = FORMAT_LOG;
-  if (foreign_check_beginning(source->name, lines_beginning(source), format, error) != 0)
+  if (format == FORMAT_LOG && foreign_check_beginning(source->name, lines_beginning(source), error) != 0)
     return ERR_BAD_INPUT;
   if (format != FORMAT_LINES)
     return read_foreign(source, format, options, history, error);

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "checker/common/example.h"
 #include "checker/objects/check_calls.h"
 #include "checker/objects/order.h"
 #include "histories/canonical.h"

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
+#include "checker/common/example.h"
+
 static bool is_shown(const struct lists *lists, const struct list_step *append) {
   const uint32_t longest = lists->keys[append->key].longest;
   return longest != NONE && append->position < lists->steps[longest].position;

@@ -365,8 +365,9 @@ int checked_read(const char *program, const char *argument, const char *path, co
     judge_rest(checked, &flags->history);
     take_final_read(checked);
     checked->is_about_run = names_run && result_has_verdict(checked->run);
-    if (checked->is_about_run) /* Its verdict includes its gaps, and what its --allow accepted. */
-      warnings_make_slight(&checked->result.warnings);
+    /* The run's verdict includes its gaps, and what its --allow accepted. */
+    for (size_t i = 0; checked->is_about_run && i < checked->result.warnings.count; i++)
+      checked->result.warnings.codes[i] = warning_gap_if(false, checked->result.warnings.codes[i]);
     warnings_add_all(&all, &checked->result.warnings, path);
   }
   warnings_free(&checked->result.warnings);
@@ -384,6 +385,10 @@ int checked_open(const char *program, const char *store, const char *argument, s
   const int status = store_history_find(store, argument, &path, error)
                          ?: checked_read(program, argument, path, flags, checked, error);
   free(path);
+  /* Only `assay check` answers for a run. The other commands describe its history. */
+  struct warnings *warnings = &checked->result.warnings;
+  for (size_t i = 0; i < warnings->count; i++)
+    warnings->codes[i] = warning_gap_if(warnings->codes[i] != WARNING_RUN_NOT_VALID, warnings->codes[i]);
   if (status != 0)
     checked_close(checked);
   return status == 0 ? 0 : ERR_IO;

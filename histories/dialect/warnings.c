@@ -33,11 +33,6 @@ bool warnings_have(const struct warnings *warnings, enum warning_code code) {
   return false;
 }
 
-void warnings_make_slight(struct warnings *warnings) {
-  for (size_t i = 0; i < warnings->count; i++)
-    warnings->codes[i] |= WARNING_SLIGHT;
-}
-
 void warnings_print(const struct warnings *warnings, const char *program) {
   for (size_t i = 0; i < warnings->count; i++)
     fprintf(stderr, "%s: %s%s\n", program, warnings->all[i],

@@ -5,7 +5,6 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 #include "base/codes.h"
 
@@ -21,16 +20,6 @@ void warnings_add(struct warnings *warnings, enum warning_code code, const char 
 /* Appends copies of `more`, after `path` unless it is NULL. */
 void warnings_add_all(struct warnings *warnings, const struct warnings *more, const char *path);
 bool warnings_have(const struct warnings *warnings, enum warning_code code);
-/* Makes each gap a note. */
-void warnings_make_slight(struct warnings *warnings);
-
-/* Returns true if `part` is more than the tenth that any test may leave unchecked, as at its end. */
-static inline bool is_much_of(uint64_t part, uint64_t whole) {
-  return 10 * part > whole;
-}
-
-/* So many failures in a row are no accident, and a history with fewer operations is an example. */
-#define MANY_TRIES 10
 
 /* Prints each warning with its label to standard error, after the name of the program. */
 void warnings_print(const struct warnings *warnings, const char *program);

@@ -31,6 +31,10 @@ static const char *line_end(const char *at, const char *end) {
   return memchr(at, '\n', (size_t)(end - at)) ?: end;
 }
 
+static const char *limit_of_item(const struct envelope_scan *scan) {
+  return scan->has_unterminated ? line_end(scan->item, scan->end) : scan->end;
+}
+
 static const struct name_map *renames_of(const struct envelope_scan *scan) {
   return &scan->options->dialect.members;
 }
@@ -42,15 +46,6 @@ static struct text end_copy(struct envelope_scan *scan) {
 
 /* ---- Finding envelopes ---- */
 
-/* Returns true if `other` has all the operations of `json`, as when a logger keeps a message with and without
- * its prefix. */
-static bool repeats(struct text json, struct text other) {
-  const char *begin = memchr(json.data, '{', json.size), *end = memrchr(json.data, '}', json.size);
-  if (!begin || !end || end < begin || *json.data != '"')
-    return text_equal(json, other);
-  return memmem(other.data, other.size, begin, (size_t)(end - begin)) != NULL;
-}
-
 /* Takes the member as the envelope's contents if it resembles an operation. */
 static void consider(struct envelope_scan *scan, const struct field *field) {
   if (!resembles_operation(field->json, renames_of(scan)))
@@ -58,7 +53,7 @@ static void consider(struct envelope_scan *scan, const struct field *field) {
   if (!scan->name.data) {
     scan->name = field->path;
     scan->inside = field->json;
-  } else if (!repeats(field->json, scan->inside) && !repeats(scan->inside, field->json)) {
+  } else if (!text_equal(field->json, scan->inside)) {
     scan->other = field->path;
   }
 }
@@ -81,27 +76,10 @@ static void find_inside(struct envelope_scan *scan, struct text usual) {
     scan->inside = of_usual->json;
 }
 
-/* The text ends inside the object, or the object is damaged. Its readable members say what it is. */
-static enum item_kind take_unterminated(struct envelope_scan *scan) {
-  const char *end = scan->has_unterminated ? line_end(scan->item, scan->end) : scan->end;
-  const struct text rest = text_make(scan->item, (size_t)(end - scan->item));
-  scan->at = line_end(scan->item, scan->end);
-  scan->has_unterminated = true;
-  bytes_append(&scan->json, rest.data, rest.size);
-  for (size_t i = 0; i < scan->json.size; i++)
-    scan->json.data[i] = scan->json.data[i] == '\n' ? ' ' : scan->json.data[i];
-  fields_read(&scan->fields, end_copy(scan), renames_of(scan), NAMES_OF_RECORDS);
-  if (fields_are_header(&scan->fields) || fields_may_be_operation(&scan->fields))
-    return ITEM_OPERATION;
-  /* The beginning of a large file may be all that is known of {"ops": […]}. */
-  return resembles_operation(rest, renames_of(scan)) ? ITEM_ENVELOPE : ITEM_OBJECT;
-}
-
 static enum item_kind take_object(struct envelope_scan *scan, struct text usual) {
-  const char *end = scan->has_unterminated ? line_end(scan->item, scan->end) : scan->end;
-  scan->at = translation_take_object(scan->item, end, &scan->json);
-  if (!scan->at)
-    return take_unterminated(scan);
+  const char *end = translation_take_object(scan->item, limit_of_item(scan), &scan->json);
+  scan->at = end ?: line_end(scan->item, scan->end);
+  scan->has_unterminated |= !end;
   const bool is_valid = fields_read(&scan->fields, end_copy(scan), renames_of(scan), NAMES_OF_RECORDS);
   if (fields_are_operation(&scan->fields))
     return ITEM_OPERATION;
@@ -110,8 +88,11 @@ static enum item_kind take_object(struct envelope_scan *scan, struct text usual)
     find_inside(scan, usual);
   if (scan->inside.data)
     return ITEM_ENVELOPE;
-  return fields_are_header(&scan->fields) || fields_may_be_operation(&scan->fields) ? ITEM_OPERATION
-                                                                                    : ITEM_OBJECT;
+  if (fields_are_header(&scan->fields) || fields_may_be_operation(&scan->fields))
+    return ITEM_OPERATION;
+  /* The beginning of a large file may be all that is known of {"ops": […]}. */
+  return !end && resembles_operation(text_of_bytes(&scan->json), renames_of(scan)) ? ITEM_ENVELOPE
+                                                                                   : ITEM_OBJECT;
 }
 
 /* Returns true if the string at `scan->item` is an envelope. */
@@ -133,8 +114,7 @@ static bool take_string(struct envelope_scan *scan) {
 /* Returns true if the EDN map at `scan->item` is an operation. A map is never an envelope, because Jepsen's
  * log repeats operations in the maps of its analysis. */
 static bool take_map(struct envelope_scan *scan) {
-  const char *end = scan->has_unterminated ? line_end(scan->item, scan->end) : scan->end;
-  struct edn edn = edn_make(text_make(scan->item, (size_t)(end - scan->item)));
+  struct edn edn = edn_make(text_make(scan->item, (size_t)(limit_of_item(scan) - scan->item)));
   const bool is_taken = edn_take(&edn, &scan->json);
   scan->has_unterminated |= !is_taken;
   scan->at = is_taken ? edn.at : scan->item + 1;

@@ -117,8 +117,10 @@ static int translate_objects(struct translation *translation, const char *word, 
                                 "an operation must be an object, {\"process\": 0, \"type\": \"invoke\", …}",
                                 error);
     const char *end = translation_take_object(at, translation->end, &translation->foreign->lines);
-    if (!end)
+    if (!end) {
+      translation->foreign->lines.size = translation->foreign->line_start;
       return translation_end_torn(translation, at, word, at, "unterminated object", error);
+    }
     end_operation(translation, at, end, false);
     at = end;
   }
@@ -136,28 +138,13 @@ static struct text cut_padding(struct text content) {
   return content;
 }
 
-/* Returns true for Jepsen's results.edn: a map with :valid? before any operation. */
-static bool is_result(struct text beginning) {
-  if (!text_begins(beginning, text_of("{:")))
-    return false;
-  const char *valid = memmem(beginning.data, beginning.size, ":valid?", strlen(":valid?"));
-  return valid && !memmem(beginning.data, (size_t)(valid - beginning.data), ":process", strlen(":process"));
-}
-
-int foreign_check_beginning(const char *name, struct text beginning, enum history_format format,
-                            struct error *error) {
-  if (is_result(beginning))
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "%s: this is the result of a Jepsen test, not a history; use history.edn from the same directory",
-        name);
+int foreign_check_beginning(const char *name, struct text beginning, struct error *error) {
   const struct text content = cut_padding(beginning);
   const char *zero = content.size > 0 ? memchr(content.data, '\0', content.size) : beginning.data;
-  if (format == FORMAT_LOG && beginning.size > 0 && zero &&
-      !memchr(beginning.data, '\n', (size_t)(zero - beginning.data)))
-    return error_set(error, ERR_BAD_INPUT, "%s: the first line has zero bytes%s", name,
-                     conversion_advice(beginning));
-  return 0;
+  if (beginning.size == 0 || !zero || memchr(beginning.data, '\n', (size_t)(zero - beginning.data)))
+    return 0;
+  return error_set(error, ERR_BAD_INPUT, "%s: the first line has zero bytes%s", name,
+                   conversion_advice(beginning));
 }
 
 static struct translation begin_translation(struct text content, struct foreign *foreign) {

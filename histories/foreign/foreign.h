@@ -35,10 +35,8 @@ struct foreign {
   bool is_in_vector;
 };
 
-/* Returns ERR_BAD_INPUT if the beginning shows that the file is not a history, so that it need not be loaded.
- */
-int foreign_check_beginning(const char *name, struct text beginning, enum history_format format,
-                            struct error *error);
+/* Returns ERR_BAD_INPUT if a file of no known format is not text, so that it need not be loaded. */
+int foreign_check_beginning(const char *name, struct text beginning, struct error *error);
 /* Translates a file, or its rest after the pieces. `format` must not be FORMAT_ANY, FORMAT_LINES or
  * FORMAT_RECORDS: records can occur in any of the others. Returns ERR_BAD_INPUT, with a line and column in
  * the parser's error, if the file is malformed. In FORMAT_LOG, text that has no operation at all is an error

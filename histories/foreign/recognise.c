@@ -1,9 +1,8 @@
 #include "histories/foreign/recognise.h"
 
-#include <stdlib.h>
-#include <string.h>
+#include <sys/param.h>
 
-#include "histories/foreign/edn.h"
+#include "histories/foreign/translation.h"
 #include "histories/jscan.h"
 
 /* Number of bytes of the first object that are examined to detect the format. */
@@ -32,18 +31,15 @@ static enum history_format recognise_members(struct jscan *json, const char *fir
 }
 
 static enum history_format recognise_object(const char *at, const char *end) {
-  const size_t left = (size_t)(end - at), size = left < OBJECT_SIZE ? left : OBJECT_SIZE;
-  char *copy = xmalloc(size + 1);
+  const size_t size = MIN((size_t)(end - at), OBJECT_SIZE);
   const char *newline = memchr(at, '\n', size);
-  bool string = false;
-  for (size_t i = 0; i < size; i++) {
-    string ^= at[i] == '"' && (i == 0 || at[i - 1] != '\\');
-    copy[i] = at[i] == '\n' && !string ? ' ' : at[i];
-  }
-  copy[size] = '\n';
-  struct jscan json = jscan_make(copy, size);
-  const enum history_format format = recognise_members(&json, newline ? copy + (newline - at) : NULL);
-  free(copy);
+  struct bytes copy = {0};
+  translation_take_object(at, at + size, &copy);
+  *bytes_reserve(&copy, 1) = '\n';
+  struct jscan json = jscan_make((const char *)copy.data, copy.size);
+  const bool has_lines = newline && (size_t)(newline - at) < copy.size;
+  const enum history_format format = recognise_members(&json, has_lines ? json.begin + (newline - at) : NULL);
+  bytes_free(&copy);
   return format;
 }
 

@@ -1,16 +1,13 @@
 #include "histories/foreign/torn.h"
 
-#include "histories/dialect/fields.h"
-#include "histories/foreign/edn.h"
+#include "histories/foreign/translation.h"
 #include "histories/jscan.h"
 
 /* Each of these appends whole members, after the opening brace. */
 
 static void copy_json_members(struct text torn, struct bytes *out) {
   struct bytes line = {0};
-  bytes_append(&line, torn.data, torn.size);
-  for (size_t i = 0; i < line.size; i++)
-    line.data[i] = line.data[i] == '\n' ? ' ' : line.data[i];
+  translation_take_object(torn.data, torn.data + torn.size, &line);
   *bytes_reserve(&line, 1) = '\n';
   struct jscan json = jscan_make((const char *)line.data, line.size);
   struct jscan_string name;

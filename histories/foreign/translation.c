@@ -162,5 +162,6 @@ const char *translation_take_object(const char *at, const char *end, struct byte
       return at + 1;
     }
   }
+  lines->size += size;
   return NULL;
 }

@@ -47,7 +47,8 @@ int translation_defect(struct translation *translation, const char *at, const ch
 int translation_end_torn(struct translation *translation, const char *at, const char *word,
                          const char *problem_at, const char *problem, struct error *error);
 
-/* Appends the JSON object at `at` as one line. Returns its end, or NULL if it is unterminated. */
+/* Appends the JSON object at `at` as one line. Returns its end, or NULL if it is unterminated, after
+ * appending the rest. */
 const char *translation_take_object(const char *at, const char *end, struct bytes *lines);
 
 /* Translates Jepsen's log, or other text that contains operations. */

@@ -21,7 +21,7 @@ static const struct {
     {BYTES("INFO  jepsen.core - Running {:type :info, :f :start}\nINFO  db - all :ok now\n"),
      "it contains no operation"},
     {BYTES("time,latency\n1,2\n"), "it contains no operation"},
-    {BYTES("{:perf {:valid? true},\n :valid? false}\n"), "use history.edn"},
+    {BYTES("{:perf {:valid? true},\n :valid? false}\n"), "\"process\" is missing"},
     {BYTES("{'process': 0, 'type': 'invoke'}\n"), "json.dumps()"},
     {BYTES("{\"name\":\"x\",\"vers"), "is not an operation"},
     {BYTES("{:process 0 :type :invoke :f :read}\n\0{:process 0 :type :ok :f :read}"),

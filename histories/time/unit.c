@@ -19,10 +19,6 @@ static double value_of(const struct written_time *time) {
   return (double)time->whole + 1e-9 * time->billionths;
 }
 
-static double size_of(enum time_unit unit) {
-  return (double)time_unit_ns(unit);
-}
-
 /* Returns the unit in which the number is a Unix time from 2010 to 2099, or UNIT_NONE. */
 static enum time_unit unit_as_date(int64_t number) {
   int64_t per_second = 1;
@@ -44,7 +40,7 @@ struct time_survey {
       date_units; /* Bit sets. The last has unit_as_date() of the plain numbers other than 0. */
   bool has_plain, has_plain_duration, has_stated_duration, has_guessed;
   bool has_fraction; /* Of plain numbers */
-  struct number_range plain, named, of_day_ns;
+  struct number_range plain, of_day_ns;
 };
 
 static void widen(struct number_range *range, double number) {
@@ -66,7 +62,6 @@ static void survey_time(struct time_survey *survey, const struct written_time *t
     widen(&survey->plain, value);
   } else if (time->form == TIME_NUMBER) {
     survey->named_units |= 1u << time->unit;
-    widen(&survey->named, value);
   } else if (time->form == TIME_OF_DAY) {
     widen(&survey->of_day_ns, value);
   }
@@ -74,7 +69,7 @@ static void survey_time(struct time_survey *survey, const struct written_time *t
 
 static struct time_survey survey_of(const struct event_times *times) {
   const struct number_range none = {INFINITY, -INFINITY};
-  struct time_survey survey = {.plain = none, .named = none, .of_day_ns = none};
+  struct time_survey survey = {.plain = none, .of_day_ns = none};
   for (const struct timed_event *event = times->all; event < times->all + times->count; event++)
     if (event->owner != OF_NEMESIS && time_has_value(&event->time))
       survey_time(&survey, &event->time);
@@ -130,12 +125,8 @@ static struct history_clock certainly(enum time_unit unit, enum unit_source sour
   return (struct history_clock){.source = source, .unit = unit, .finest = unit, .coarsest = unit};
 }
 
-static double magnitude_of(struct number_range range) {
-  return MAX(fabs(range.least), fabs(range.most));
-}
-
 static bool fits(struct number_range range, enum time_unit unit) {
-  return magnitude_of(range) * size_of(unit) < 9e18;
+  return MAX(fabs(range.least), fabs(range.most)) * (double)time_unit_ns(unit) < 9e18;
 }
 
 static struct history_clock choose_clock(const struct event_times *times, const struct time_survey *survey) {
@@ -180,15 +171,15 @@ static const char *find_mixture(const struct event_times *times, const struct ti
   return NULL;
 }
 
-/* Drops the guessed times and the units of names where they are wrong. Returns true if it changed something.
+/* Drops the guessed times where they are wrong, and the units of names that the flag overrides. Returns true
+ * if it changed something.
  */
 static bool correct_names(struct event_times *times, const struct time_survey *survey) {
   const bool drops_guesses = survey->has_guessed && times->order == ORDER_OF_LINES &&
                              times->given_unit == UNIT_NONE && !guesses_are_times(times, survey);
-  const bool drops_units =
-      survey->named_units != 0 && !has_several(survey->named_units) &&
-      (!fits(survey->named, finest_of(survey->named_units)) ||
-       (times->given_unit != UNIT_NONE && !survey->has_plain && !survey->has_plain_duration));
+  const bool drops_units = survey->named_units != 0 && !has_several(survey->named_units) &&
+                           times->given_unit != UNIT_NONE && !survey->has_plain &&
+                           !survey->has_plain_duration;
   for (size_t i = 0; (drops_guesses || drops_units) && i < times->count; i++) {
     struct written_time *time = &times->all[i].time;
     if (drops_guesses && time->is_guessed)

@@ -2,6 +2,7 @@
  * are not replayed, because the test is meant to pass under snapshot isolation. */
 #include <stdlib.h>
 
+#include "checker/common/example.h"
 #include "checker/objects/invariants/invariants.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"

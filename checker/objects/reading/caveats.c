@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 
+#include "checker/common/example.h"
 #include "checker/objects/reading/unseen.h"
 
 /* A recorder that never writes the model's error probably has another word for it, or none. */

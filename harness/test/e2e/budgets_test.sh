@@ -29,7 +29,7 @@ expect 3 'list.zst:.*longer than 64 MiB' check list.zst
 
 # Many operations may share a line that exceeds the limit.
 { printf '['; yes "${edn//$'\n'/$(printf '%4000s' '')}" | head -n 9000 | tr -d '\n'; echo ']'; } | zstd -q >vector.zst
-expect 0 'valid: 9 000 operations' check vector.zst
+expect 0 'valid: 9 000 operations' check vector.zst --allow nothing-observed
 
 yes '' | expand blank.zst ''
 expect 2 'blank.zst: unknown: the memory budget ran out' check --memory-budget 20M blank.zst

@@ -63,7 +63,7 @@ if running killed; then
   wait "$pid" 2>/dev/null
   expect_nothing_left "after kill -9"
   expect 0 'killed +unfinished ' "$assay" list --store "$store"
-  expect 0 'valid: ' "$assay" check latest --store "$store"
+  expect 2 'its run has no verdict' "$assay" check latest --store "$store"
   expect 0 'no violation was found' "$assay" explain killed/latest --store "$store"
   expect 0 'killed/.* unfinished ' "$assay" prune --keep 0 --name killed --dry-run --store "$store"
   expect 0 '"seed":3,' jq -c . "$store/latest/schedule.json"

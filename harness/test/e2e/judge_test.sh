@@ -49,7 +49,7 @@ for damage in 'rm history.jsonl' 'rm nodes/n1/log' "sed -i '5,\$d' events.jsonl"
   after "rm result.json; $damage" 2 '^Unknown: .* is missing or truncated'
   [ ! -e copy/result.json ] || fail "a result was stored after: $damage"
 done
-expect 0 'warning: .*assay judge also checks' "$assay" check copy
+expect 2 'warning: .*assay judge also checks' "$assay" check copy
 after 'change evidence .finished=false' 3 'killed'
 after 'rm result.json evidence.json' 2 "'situations' cannot be repeated"
 after 'rm evidence.json; change result ".verdict=\"invalid\" | .violation=\"log\""' 2 "failed the check 'log'"

@@ -37,7 +37,7 @@ cat >"$scratch/missed.json" <<'JSON'
   {"fault": "kill-all", "on": {"election": 40}}]}
 JSON
 expect 2 'took effect: kill-all \(it was waiting for election 40' "$assay" run --time 3 --clients 8 --rate 500 --schedule "$scratch/missed.json" --store "$store"
-expect 0 "But the run itself is vacuous: .*kill-all" "$assay" check latest --store "$store"
+expect 2 "But the run itself is vacuous: .*kill-all" "$assay" check latest --store "$store"
 run=$(readlink -f "$store/latest")
 jq -e '.faults_owed[0] | .fault == "kill-all" and .entry == 3' "$run/result.json" >/dev/null || fail "result.json does not name the missed fault"
 jq -e '._recorded.absent[0].fault == "kill-all"' "$run/schedule.json" >/dev/null || fail "schedule.json does not name the missed fault"
