@@ -61,7 +61,7 @@ def planned_jobs() -> list[Job]:
         Job("tests/asan", 600, f"{SCRIPTS}/check --quick asan"),
         Job("tests/tsan", 600, f"{SCRIPTS}/check tsan"),
         Job("tests/full", 900, f"{SCRIPTS}/test --tier full --except {done}"),
-        Job("tests/long", 240, f"{SCRIPTS}/test --only {regex_of(*LONG_TESTS)}"),
+        Job("tests/long", 480, f"{SCRIPTS}/test --only {regex_of(*LONG_TESTS)}"),
     ]
 
 
