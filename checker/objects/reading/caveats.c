@@ -85,6 +85,13 @@ static void add_arguments(const struct history *history, const struct objects *o
   }
 }
 
+static size_t count_reads(const struct history *history) {
+  size_t count = 0;
+  for (size_t i = 0; i < history->count; i++)
+    count += function_answers(history->operations[i].arguments->function);
+  return count;
+}
+
 /* Warns if no result can have refuted a write. An empty cell of a table is null, so a column that lacks all
  * results is noticed only here. */
 static void add_unobserved(const struct history *history, const struct objects *objects,
@@ -108,7 +115,9 @@ static void add_unobserved(const struct history *history, const struct objects *
     if (may_have_write && has_data)
       return;
   }
-  const enum warning_code code = warning_gap_if(!history_is_example(history), WARNING_NOTHING_OBSERVED);
+  /* An example may show one read that fails. Several without any success are a test that did not work. */
+  const bool is_gap = !history_is_example(history) || (!has_read && count_reads(history) > 1);
+  const enum warning_code code = warning_gap_if(is_gap, WARNING_NOTHING_OBSERVED);
   if (has_write && has_read)
     warnings_add(warnings, code,
                  "every read returned null, 0 or an empty object, so the verdict says little");

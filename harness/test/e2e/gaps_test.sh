@@ -23,6 +23,7 @@ read_nothing() { saw 1 nil; }
 # ---- Results ----
 each 1 30 read_nothing >h && gap nothing-observed
 each 1 3 read_nothing >h && passes
+{ did 0 add 1 && each 1 2 op 1 read nil info; } >h && gap nothing-observed
 { each 1 6 pair && each 7 200 times_out write && pair 201; } >h && gap few-results
 { each 1 30 pair && each 31 200 times_out write && pair 201; } >h && passes
 cas_ends() { op $((100 + $2)) cas "[99 $2]" "$1" "[99 $2]"; }
