@@ -48,5 +48,4 @@ assay_test(simulator-corpus test/corpus_test.c LINK assay-simulator assay-master
 assay_fuzz(plan LINK assay-simulator)
 
 # The simulator on a Raft library with known bugs.
-add_subdirectory(canonical)
 assay_test(simulator-shared test/shared_test.c LINK assay-simulator assay-master-raft TIMEOUT 600)

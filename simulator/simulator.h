@@ -177,7 +177,6 @@ struct sim_progress {
 
 struct simulation_options {
   journal_factory *journal; /* raft_journal_new, or another journal's constructor */
-  bool members_fixed;       /* the journal has no membership changes; all nodes are initial members */
   /* If not NULL, the nodes use the shared journal with this fence, policy and quiet period, and `journal` is
    * ignored. If the fence does not stop a former primary from writing, most violated invariants are only
    * traced and are not findings. */

@@ -21,7 +21,7 @@ static void note(void *context, const struct seed_record *record) {
 
 static struct seed_pool_options options_of(struct seen_seeds *seen, uint64_t first, uint64_t last,
                                            size_t jobs) {
-  const struct sim_settings settings = {.design = &sim_raft, .time_ns = 2 * NS_PER_S, .nodes = 3};
+  const struct sim_settings settings = {.time_ns = 2 * NS_PER_S, .nodes = 3};
   return (struct seed_pool_options){.first = first,
                                     .last = last,
                                     .draw = sim_draw_options(&settings),
@@ -155,7 +155,7 @@ Test(pool, the_totals_decide_the_exit_code) {
 Test(sim, a_finding_that_quotes_corrupt_bytes_is_reported_in_full) {
   const struct simulation_result result = {.evidence = EVIDENCE_INVARIANT, .text = "no name \xff\x1b here"};
   const struct seed_record record = seed_record_of(7, &result, 0);
-  json_t *object = sim_record_json(&(struct sim_settings){.design = &sim_raft}, &record, NULL, NULL);
+  json_t *object = sim_record_json(&(struct sim_settings){0}, &record, NULL, NULL);
   cr_expect_str_eq(json_string_value(json_object_get(object, "text")), "no name \\xff\\x1b here");
   cr_expect_str_eq(json_string_value(json_object_get(object, "command")), "assay sim --seed 7");
   json_decref(object);
@@ -163,10 +163,9 @@ Test(sim, a_finding_that_quotes_corrupt_bytes_is_reported_in_full) {
 
 Test(sim, the_rerun_command_includes_the_plan_flags) {
   char text[SIM_COMMAND_SIZE];
-  const struct sim_settings plain = {.design = &sim_raft};
+  const struct sim_settings plain = {0};
   cr_expect_str_eq(sim_rerun_command(&plain, 7, text), "assay sim --seed 7");
-  const struct sim_settings full = {.design = &sim_raft,
-                                    .nodes = 5,
+  const struct sim_settings full = {.nodes = 5,
                                     .time_ns = 2500 * NS_PER_MS,
                                     .workload = "moves",
                                     .faults = "disk",

@@ -1,5 +1,4 @@
-# The formats of the Raft log and of the frames. They need only libraft's header, so the simulated world can decode them in a
-# program that links another version of libraft. bootstrap.c calls only functions that both versions have.
+# The formats of the Raft log and of the frames. The simulated world decodes them.
 add_library(assay-master-raft-formats STATIC bootstrap.c wal_format.c dump/read.c)
 target_include_directories(assay-master-raft-formats PRIVATE $<TARGET_PROPERTY:PkgConfig::raft,INTERFACE_INCLUDE_DIRECTORIES>)
 target_link_libraries(assay-master-raft-formats PUBLIC assay-master-core)

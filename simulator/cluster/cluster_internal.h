@@ -128,7 +128,7 @@ static inline bool cluster_is_weak(const struct sim_cluster *cluster) {
 }
 
 static inline bool cluster_members_are_fixed(const struct sim_cluster *cluster) {
-  return cluster->options->members_fixed || cluster->options->shared;
+  return cluster->options->shared != NULL;
 }
 
 /* -- observer.c -- */

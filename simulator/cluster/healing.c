@@ -75,10 +75,10 @@ void sim_cluster_explain_not_live(const struct sim_cluster *cluster, char *text,
   }
 }
 
-/* Returns true if the cluster must become idle. That is not required of a journal with members_fixed (libraft
- * 0.15), or of the shared journal with an unsafe fence. */
+/* Returns true if the cluster must become idle. That is not required of the shared journal with an unsafe
+ * fence. */
 static bool must_become_idle(const struct sim_cluster *cluster) {
-  return !cluster->options->members_fixed && !cluster_is_weak(cluster);
+  return !cluster_is_weak(cluster);
 }
 
 bool cluster_is_busy(struct sim_cluster *cluster, char *text, size_t size) {

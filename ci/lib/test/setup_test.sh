@@ -229,12 +229,6 @@ test_without_apt_and_wrong_usage() {
   expect_without_sudo 64 contradicts "$setup" --no-master master
 }
 
-test_the_old_libraft_is_not_fetched_on_other_releases() {
-  new_system Debian trixie libraft-dev=0.22.1-1
-  sudo apt-get -qq update 2>/dev/null
-  expect 3 'available on Debian 12 only' "$checkout/ci/fetch-canonical-raft" "$ROOT/raft"
-}
-
 jobs=()
 for scenario in $(compgen -A function test_); do
   ("$scenario"; exit $((failures > 0))) &

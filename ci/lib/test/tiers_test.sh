@@ -13,7 +13,6 @@ cp "$root"/CMakePresets.json "$scratch"
 cp "$root"/ci/{test,build,testing.cmake} "$scratch/ci"
 cp "$root"/ci/lib/{script.sh,results.py} "$scratch/ci/lib"
 ln -s /bin/true "$scratch/ci/setup"
-ln -s /bin/true "$scratch/ci/fetch-canonical-raft"
 printf '%s\n' 'b full 0.5' 'c nightly alone # a comment' >"$scratch/ci/tiers.txt"
 cat >"$scratch/CMakeLists.txt" <<'CMAKE'
 cmake_minimum_required(VERSION 4.4)
@@ -95,9 +94,9 @@ wrong=$(jq -r '.tests[] | select([.properties[] | select(.name == "LABELS") | .v
 [ -z "$wrong" ] || fail "these tests do not have exactly one tier; declare them with assay_script_test(): $wrong"
 listed=$(awk '/^[^#]/ { print $1 }' "$root/ci/tiers.txt" | sort)
 [ -z "$(uniq -d <<<"$listed")" ] || fail "ci/tiers.txt lists twice: $(uniq -d <<<"$listed")"
-# Only the release build with the reference master has all tests; those on libraft 0.15.0 also need a download.
+# Only the release build with the reference master has all tests.
 if [[ $(realpath "$ASSAY_BIN") == */release/bin && -x $ASSAY_BIN/assay-master ]]; then
-  unknown=$(comm -23 <(echo "$listed") <(jq -r '.tests[].name' <<<"$tests" | sort) | grep -v '^canonical-raft-')
+  unknown=$(comm -23 <(echo "$listed") <(jq -r '.tests[].name' <<<"$tests" | sort))
   [ -z "$unknown" ] || fail "ci/tiers.txt lists tests that do not exist: $unknown"
 fi
 

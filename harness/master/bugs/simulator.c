@@ -24,8 +24,7 @@ static void on_each(void *context, const struct seed_record *record) {
 }
 
 static struct sim_settings settings_of(const struct bugs_settings *settings, const char *bug) {
-  struct sim_settings one = {
-      .design = &sim_raft, .bug = bug, .store = settings->store, .seed_budget_ns = SEED_BUDGET_NS};
+  struct sim_settings one = {.bug = bug, .store = settings->store, .seed_budget_ns = SEED_BUDGET_NS};
   struct error error;
   if (sim_choose_journal(&one, &error) != 0)
     log_error("%s", error.message);

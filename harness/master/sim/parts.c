@@ -66,7 +66,7 @@ static json_t *build_json(void) {
 
 static json_t *flags_json(const struct sim_settings *settings) {
   struct bytes text = {0};
-  bytes_append_format(&text, "%s", settings->design->program);
+  bytes_append_format(&text, "%s", SIM_PROGRAM);
   sim_append_flags(settings, &text);
   if (settings->schedule_path)
     append_checksum_of(&text, settings->schedule_path);
@@ -228,7 +228,7 @@ static int check_flags(const struct sim_settings *settings, const struct read_pa
                        struct error *error) {
   json_t *flags = flags_json(settings);
   const char *given = json_string_value(flags);
-  const int status = strcmp(given, settings->design->program) == 0 || strcmp(given, part->flags) == 0
+  const int status = strcmp(given, SIM_PROGRAM) == 0 || strcmp(given, part->flags) == 0
                          ? 0
                          : error_set(error, ERR_BAD_INPUT,
                                      "%s was run as '%s', not as '%s': give the same flags as for "

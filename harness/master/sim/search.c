@@ -121,8 +121,8 @@ static void run_one(void *context, uint64_t run, const struct simulation_options
 /* -- Output ---------------------------------------------------------------------------------------------- */
 
 static void on_damaged(void *context, const struct error *why) {
-  const struct guided_search *search = context;
-  fprintf(stderr, "%s: skipped: %s\n", search->settings->design->program, shown(why->message));
+  (void)context;
+  fprintf(stderr, "%s: skipped: %s\n", SIM_PROGRAM, shown(why->message));
 }
 
 static void on_tick(void *context, const struct pool_totals *totals) {
@@ -249,7 +249,7 @@ int sim_search(const struct sim_settings *settings) {
   else
     sim_report_error(settings, &error);
   if (status == 0 && undone)
-    fprintf(stderr, "%s: not every plan was replayed, so %s is unchanged\n", settings->design->program,
+    fprintf(stderr, "%s: not every plan was replayed, so %s is unchanged\n", SIM_PROGRAM,
             shown(settings->corpus));
   for (size_t i = 0; i < search.count; i++) {
     sim_settings_free(&search.findings[i].settings);

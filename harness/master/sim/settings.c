@@ -8,6 +8,7 @@
 #include "harness/common/terminal.h"
 #include "harness/master/sim/sim.h"
 #include "harness/settings/bugs.h"
+#include "master/raft/raft_journal.h"
 
 #define LAST_DEFAULT 1000
 
@@ -93,7 +94,7 @@ static int parse_flags(struct sim_settings *s, int argc, char **argv, int *posit
       JUNIT_FLAG(&junit_path),
   };
   const struct flag_set set = {
-      .program = s->design->program,
+      .program = SIM_PROGRAM,
       .examples = sim_examples,
       .summary =
           "Simulates whole clusters on virtual time, one per seed, with masters, clients and faults, and checks\n"
@@ -217,7 +218,7 @@ static int read_schedule(struct sim_settings *s, struct error *error) {
     return error_set(error, ERR_BAD_INPUT, "%s: the simulator supports none of its faults (%s)",
                      s->schedule_path, missing);
   if (missing[0] != '\0')
-    fprintf(stderr, "%s: the simulator does not support %s: skipped\n", s->design->program, missing);
+    fprintf(stderr, "%s: the simulator does not support %s: skipped\n", SIM_PROGRAM, missing);
   s->nodes = (int64_t)nodes;
   return 0;
 }
@@ -274,14 +275,12 @@ static int check(struct sim_settings *s, struct error *error) {
 }
 
 void sim_report_error(const struct sim_settings *settings, const struct error *error) {
-  fprintf(stderr, "%s: %s\n", settings->design->program, error->message);
+  fprintf(stderr, "%s: %s\n", SIM_PROGRAM, error->message);
   junit_add_error(settings->junit, error->message);
 }
 
-int sim_settings_parse(struct sim_settings *settings, const struct sim_design *design, int argc,
-                       char **argv) {
+int sim_settings_parse(struct sim_settings *settings, int argc, char **argv) {
   *settings = defaults;
-  settings->design = design;
   settings->jobs = pool_jobs();
   settings->progress = terminal_rewrites(stderr);
   int positional;
@@ -350,10 +349,9 @@ struct plan_options sim_draw_options(const struct sim_settings *settings) {
 }
 
 struct simulation_options sim_run_options(const struct sim_settings *settings) {
-  return (struct simulation_options){.journal = settings->design->journal,
-                                     .members_fixed = settings->design->members_fixed,
+  return (struct simulation_options){.journal = raft_journal_new,
                                      .shared = settings->journal.is_shared ? &settings->shared : NULL,
-                                     .frame_print = settings->design->frame_print,
+                                     .frame_print = raft_frame_print,
                                      .check = !settings->no_check,
                                      .until = (uint64_t)settings->until,
                                      .break_at = (uint64_t)settings->break_at};
@@ -396,17 +394,15 @@ void sim_append_flags(const struct sim_settings *s, struct bytes *text) {
 }
 
 /* Appends the program name as it was invoked, so that the command works where it was typed. */
-static void append_program(const struct sim_design *design, struct bytes *text) {
-  const size_t name = strcspn(design->program, " ");
-  const bool is_it = text_equal(text_of(program_invocation_short_name), text_make(design->program, name));
-  if (is_it)
-    bytes_append_shell_word(text, program_invocation_name);
-  bytes_append_format(text, "%s", design->program + (is_it ? name : 0));
+static void append_program(struct bytes *text) {
+  const bool is_assay = strcmp(program_invocation_short_name, "assay") == 0;
+  bytes_append_shell_word(text, is_assay ? program_invocation_name : "assay");
+  bytes_append_format(text, " sim");
 }
 
 const char *sim_rerun_command(const struct sim_settings *s, uint64_t seed, char out[SIM_COMMAND_SIZE]) {
   struct bytes text = {0};
-  append_program(s->design, &text);
+  append_program(&text);
   if (s->plan_path)
     bytes_append_format(&text, " --plan %s", shell_word(s->plan_path));
   else

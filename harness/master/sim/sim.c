@@ -86,7 +86,7 @@ static void warn_if_no_faults(const struct sim_settings *s, const struct pool_to
     fprintf(stderr,
             "%s: no fault was injected: the requested faults do not apply to this journal, found "
             "no target, or were due after the end of the run\n",
-            s->design->program);
+            SIM_PROGRAM);
 }
 
 /* Adds the failures that could not be saved to the JUnit report, so that an unwritable store does not hide
@@ -143,9 +143,9 @@ static int run_mode(struct sim_settings *settings) {
   return sim_debugs_one_run(settings) ? sim_debug_run(settings) : run_seeds(settings);
 }
 
-int sim_main(const struct sim_design *design, int argc, char **argv) {
+int sim_command(int argc, char **argv) {
   struct sim_settings settings;
-  const int code = sim_settings_parse(&settings, design, argc, argv);
+  const int code = sim_settings_parse(&settings, argc, argv);
   if (code >= 0)
     return junit_finish(settings.junit, code);
   const int exit_code = run_mode(&settings);

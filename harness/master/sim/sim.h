@@ -10,27 +10,12 @@
 #include "harness/settings/journal_flags.h"
 #include "simulator/simulator.h"
 
-/* Describes a simulator program: its name and the journal that it tests. */
-struct sim_design {
-  const char *program; /* name for messages, such as "assay sim" */
-  journal_factory *journal;
-  bool members_fixed; /* see struct simulation_options */
-  void (*frame_print)(const void *frame, size_t frame_size, char *out, size_t size);
-};
+#define SIM_PROGRAM "assay sim"
 
 /* Maximum number of failures that are printed individually. The totals count all of them. */
 #define SIM_PRINTED_MAX 20
 
-/* The design that tests the Raft journal in master/raft. It is defined in raft.c, which not every program
- * links. */
-extern const struct sim_design sim_raft;
-
-/* The main function of a simulator program. Returns an exit code. `assay sim` reaches it through
- * sim_command() in commands.h. */
-int sim_main(const struct sim_design *design, int argc, char **argv);
-
 struct sim_settings {
-  const struct sim_design *design;
   /* Selection of the seeds, plans and faults to simulate. */
   const char *seeds_text, *seed_text, *plan_path, *schedule_path;
   uint64_t first, last;   /* inclusive range of seeds */
@@ -68,7 +53,7 @@ struct sim_settings {
 
 /* Parses and validates a command line. Returns -1 to continue, or an exit code after printing a message. In
  * both cases the caller passes settings->junit to junit_finish(). */
-int sim_settings_parse(struct sim_settings *settings, const struct sim_design *design, int argc, char **argv);
+int sim_settings_parse(struct sim_settings *settings, int argc, char **argv);
 void sim_settings_free(struct sim_settings *settings);
 /* Resolves the journal flags. A defect of the shared journal also selects defaults under which a master
  * without the defect passes. */
