@@ -1,5 +1,5 @@
 add_library(assay-check STATIC
-  check.c certificate.c result.c stream.c time_doubts.c weaker.c fs/check_file_system.c fs/commit_order.c fs/pool.c
+  check.c certificate.c result.c time_doubts.c weaker.c fs/check_file_system.c fs/commit_order.c fs/pool.c
   common/batches.c common/components.c common/intern.c common/names.c common/placement.c common/records.c common/rewrite.c
   fs/model/facts.c fs/model/footprint.c fs/model/model.c fs/model/presence.c fs/model/step.c fs/model/tree.c fs/model/watch.c
   fs/replay/fs.c fs/replay/guesses.c fs/replay/lookahead.c fs/replay/reach.c fs/replay/replay.c fs/replay/conflicts.c
@@ -7,8 +7,6 @@ add_library(assay-check STATIC
   fs/local/restart.c fs/local/succeed.c fs/local/draft.c fs/local/touch.c
   fs/solver/attempts.c fs/solver/closure.c fs/solver/learn.c fs/solver/origins.c fs/solver/sat.c fs/solver/window.c fs/solver/sum.c fs/solver/versions.c
   fs/search/choices.c fs/search/forward_check.c fs/search/memo.c fs/search/revise.c fs/search/search.c fs/search/timely.c fs/search/walk.c
-  fs/frontier/act.c fs/frontier/acts.c fs/frontier/check.c fs/frontier/factor.c fs/frontier/frontier.c fs/frontier/image.c fs/frontier/model.c
-  fs/frontier/world.c
   fs/refute/blame.c fs/refute/explain.c fs/refute/occupant.c fs/refute/projection.c fs/refute/refute.c fs/refute/words.c
   fs/counterexample/classify.c fs/counterexample/core.c fs/counterexample/culprit.c fs/counterexample/lineage.c fs/counterexample/minimise.c fs/counterexample/refusal.c fs/counterexample/roles.c
   fs/counterexample/facet.c fs/counterexample/self_contained.c fs/counterexample/trial.c)
@@ -48,11 +46,10 @@ assay_test(checker-local test/local_test.c LINK assay-check-bench assay-check-or
 assay_test(checker-sat fs/solver/test/sat_test.c LINK assay-check)
 assay_test(checker-solver fs/solver/test/window_test.c LINK assay-check-bench)
 assay_test(checker-reason test/reason_test.c LINK assay-check-bench assay-check-oracle)
-assay_test(checker-frontier test/frontier_test.c LINK assay-check-bench assay-check-oracle)
+assay_test(checker-batches test/batches_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-commit_order test/commit_order_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-replay test/replay_test.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-pool test/pool_test.c LINK assay-check-bench -Wl,--wrap=clock_gettime THREADS)
-assay_fuzz(stream LINK assay-check)
 
 # ci/tools/counters builds this program with several compilers and compares its output.
 add_executable(checker-counters EXCLUDE_FROM_ALL test/counters.c)

@@ -20,9 +20,8 @@ const char *verdict_name(enum verdict verdict); /* returns "valid", "invalid" an
 int verdict_exit_code(enum verdict verdict);    /* returns EXIT_VALID, EXIT_INVALID or EXIT_UNKNOWN */
 
 enum check_engine {
-  ENGINE_AUTO,     /* try the commit indices, then replay, then the search */
-  ENGINE_SEARCH,   /* use only the search */
-  ENGINE_FRONTIER, /* track all possible states, event by event */
+  ENGINE_AUTO,   /* try the commit indices, then replay, then the search */
+  ENGINE_SEARCH, /* use only the search */
 };
 
 /* The connection to a model that another program implements. */
@@ -65,7 +64,6 @@ struct check_counters {
   uint64_t components;       /* independent parts of the history, which are searched separately */
   uint64_t unknown_dropped;  /* unknown-outcome operations proved irrelevant before the search */
   uint64_t unknown_promoted; /* unknown-outcome operations proved to have taken effect */
-  uint64_t worlds;           /* possible states visited by the frontier engine */
 };
 
 /* The role of an operation in a counterexample. */

@@ -116,7 +116,7 @@ static void improve_counterexample(struct check *check, const struct failure *fa
   make_self_contained(failure, check->result, &check->claim);
   const int64_t time_ns =
       check->options->minimise_time_ns > 0 ? check->options->minimise_time_ns : CORE_TIME_NS;
-  if (failure->found != NULL && check->claim.kind != CLAIM_WINDOW &&
+  if (check->claim.kind != CLAIM_WINDOW &&
       (!check->claim.is_confirmed || check->result->counterexample->count > COUNTEREXAMPLE_LARGE)) {
     try_solver_core(failure, time_running_ns() + time_ns, check->result, &check->claim);
     if (check->claim.kind == CLAIM_WINDOW)
@@ -141,7 +141,7 @@ static void conclude(struct check *check, const struct components *components,
     const uint32_t first = components->first[found->failed];
     const uint32_t count = components->first[found->failed + 1] - first;
     const struct failure failure = {check->history, components->positions + first, count, found->failed_event,
-                                    strcmp(found->method, "frontier") == 0 ? NULL : &found->found};
+                                    &found->found};
     minimise(&failure, check->options, result, &check->claim);
     if (check->options->minimise)
       improve_counterexample(check, &failure);
@@ -200,7 +200,6 @@ static bool decide_by_replay(struct check *check) {
 /* Returns the component that is not linearizable, or NONE. */
 static uint32_t decide_components(struct check *check, const struct components *components) {
   const struct component_pool_options options = {
-      .engine = check->options->engine,
       .threads = check->options->threads > 0 ? check->options->threads : 1,
       .deadline_ns = check->deadline_ns,
       .memory_limit = check->options->memory_budget,

@@ -6,13 +6,12 @@
 
 #include "checker/common/events.h"
 #include "checker/common/intern.h"
-#include "checker/fs/frontier/frontier.h"
+#include "checker/fs/pool.h"
 #include "checker/fs/replay/replay.h"
 
-/* The frontier engine examines every open operation at every event. It is skipped if unknown-outcome
- * operations alone would need more examinations than this, because the search is then faster. */
-#define FRONTIER_WORK_MAX 10000000u
-#define DEADLINE_CHECK_EVENTS 4096u /* events between two checks of the deadline */
+/* Commit indices do not constrain operations of unknown outcome. If these stay open for more events in total,
+ * searching the reordered events is no faster than searching the history. */
+#define OPEN_EVENTS_MAX 10000000u
 #define SPARSE 8u /* renumber the indices if their range exceeds this many times their count */
 
 /* Summary of the commit indices in a history. */
@@ -188,29 +187,6 @@ static bool reorder_events(struct reordering *reordering) {
 
 /* -- Finding an order for the reordered events ----------------------------------------------------------- */
 
-/* Feeds the reordered events to the frontier engine. Returns true if it accepts all of them. */
-static bool follow(const struct reordering *reordering, struct frontier *frontier, int64_t deadline_ns) {
-  const struct history *history = reordering->history;
-  struct act **acts = xcalloc(history->count + 1, sizeof *acts);
-  bool goes_on = true;
-  for (uint32_t i = 0; i < reordering->event_count && goes_on; i++) {
-    const uint32_t position = reordering->events[i] / 2;
-    const bool completes = reordering->events[i] % 2 == 1;
-    const struct operation *operation = &history->operations[position];
-    if (!completes)
-      acts[position] = frontier_invoke(frontier, operation->arguments, operation->op_id, position);
-    /* Report an unknown outcome to the frontier at the invocation, and any other outcome at the
-     * completion. */
-    if (completes != (operation->outcome == OUTCOME_INFO))
-      goes_on = acts[position] != NULL && frontier_complete(frontier, acts[position], operation->outcome,
-                                                            operation->answer) == FRONTIER_HOLDS;
-    if (i % DEADLINE_CHECK_EVENTS == 0)
-      goes_on = goes_on && time_running_ns() < deadline_ns;
-  }
-  free((void *)acts);
-  return goes_on && frontier_finish(frontier) == FRONTIER_HOLDS;
-}
-
 /* Returns true if the order respects real-time precedence. */
 static bool keeps_real_time(const struct history *history, const uint32_t *order, size_t count) {
   uint32_t latest = 0; /* latest invocation so far */
@@ -223,18 +199,53 @@ static bool keeps_real_time(const struct history *history, const uint32_t *order
   return true;
 }
 
-static void try_frontier(struct reordering *reordering, int64_t deadline_ns, uint64_t memory_limit) {
+/* Returns a history with the reordered events, which shares everything but its array of operations with the
+ * original. Fills in each operation's position in the original. */
+static struct history reordered_history(const struct reordering *reordering, uint32_t *origins) {
   const struct history *history = reordering->history;
+  uint32_t *places = xmalloc((history->count + 1) * sizeof *places);
+  struct history view = *history;
+  view.operations = xmalloc((history->count + 1) * sizeof *view.operations);
+  view.count = 0;
+  view.event_count = reordering->event_count;
+  for (uint32_t event = 0; event < reordering->event_count; event++) {
+    const uint32_t position = reordering->events[event] / 2;
+    if (reordering->events[event] % 2 == 1) {
+      view.operations[places[position]].complete_event = event;
+      continue;
+    }
+    places[position] = (uint32_t)view.count;
+    origins[view.count] = position;
+    view.operations[view.count] = history->operations[position];
+    view.operations[view.count++].invoke_event = event;
+  }
+  free(places);
+  return view;
+}
+
+/* Needed if replay gives up, as it does when one entry holds many mutations of the same file. */
+static void search_reordered(struct reordering *reordering, int64_t deadline_ns, uint64_t memory_limit) {
   struct commit_order *result = reordering->result;
-  const struct frontier_options options = {.order = true, .bytes_max = memory_limit};
-  struct frontier *frontier = frontier_new(&options);
-  if (follow(reordering, frontier, deadline_ns))
-    result->order = frontier_order(frontier, &result->order_count);
-  else if (frontier_state(frontier) == FRONTIER_ENDED)
-    set_objection(reordering, &history->operations[frontier_culprit(frontier)],
+  uint32_t *origins = xmalloc((reordering->history->count + 1) * sizeof *origins);
+  const struct history view = reordered_history(reordering, origins);
+  const struct component_pool_options options = {
+      .threads = 1, .deadline_ns = deadline_ns, .memory_limit = memory_limit, .is_brief = true};
+  struct components components;
+  struct pool_verdict found;
+  components_find(&view, &components);
+  pool_decide(&view, &components, &options, &(struct check_counters){0}, &found);
+  for (size_t i = 0; found.order && i < found.order_count; i++)
+    found.order[i] = origins[found.order[i]];
+  result->order = found.order;
+  result->order_count = found.order_count;
+  result->peak_bytes += found.peak_bytes + view.count * sizeof *view.operations;
+  if (found.failed != NONE && found.failed_event < view.event_count)
+    set_objection(reordering, &reordering->history->operations[reordering->events[found.failed_event] / 2],
                   "but its result does not match the state produced by the entries up to that index");
-  result->peak_bytes += frontier_bytes(frontier);
-  frontier_free(frontier);
+  search_result_free(&found.found);
+  components_free(&components);
+  free(view.operations);
+  free(origins);
 }
 
 void order_by_commit_index(const struct history *history, int64_t deadline_ns, uint64_t memory_limit,
@@ -250,8 +261,8 @@ void order_by_commit_index(const struct history *history, int64_t deadline_ns, u
     result->order = found.order;
     result->order_count = found.order_count;
     result->peak_bytes = found.peak_bytes;
-    if (result->order == NULL && span.open <= FRONTIER_WORK_MAX)
-      try_frontier(&reordering, deadline_ns, memory_limit);
+    if (result->order == NULL && span.open <= OPEN_EVENTS_MAX)
+      search_reordered(&reordering, deadline_ns, memory_limit);
   }
   result->peak_bytes += history->event_count * (2 * sizeof *reordering.events + sizeof(struct event_moment));
   if (result->order && !keeps_real_time(history, result->order, result->order_count)) {

@@ -10,7 +10,7 @@
  *                delete ▕▔▔▔▔▔▔▔▏ 8                           delete             ▕▔▔▔▏      entry 8
  *
  * Few operations then overlap, so replay (replay/replay.h) finds an order quickly. If replay fails, the
- * frontier engine (frontier.h) processes the reordered events and rarely needs more than one world,
+ * search (pool.h) runs on the reordered events, where it has few choices
  * regardless of the number of clients. Operations without an index, mainly those with an unknown outcome, get
  * the widest interval that the others allow. The resulting order explains every result, and is a
  * linearization if it also respects the real-time order of the recorded history. The indices are never

@@ -7,7 +7,6 @@
 #include "checker/common/batches.h"
 #include "checker/common/intern.h"
 #include "checker/common/placement.h"
-#include "checker/fs/frontier/frontier.h"
 #include "checker/fs/model/step.h"
 #include "checker/fs/refute/refute.h"
 #include "checker/fs/search/search.h"
@@ -15,10 +14,6 @@
 /* State limit for a component in the first pass: FIRST_PASS_STATES plus FIRST_PASS_FACTOR per operation. */
 #define FIRST_PASS_STATES 200000u
 #define FIRST_PASS_FACTOR 16
-
-/* Maximum number of possible states (worlds) for the frontier engine. An offline check can afford more than a
- * check during a run. */
-#define FRONTIER_WORLDS_MAX (UINT32_C(1) << 16)
 
 enum component_state { COMPONENT_NOT_BEGUN, COMPONENT_LEFT, COMPONENT_HOLDS, COMPONENT_FAILED };
 
@@ -115,37 +110,13 @@ static enum component_state search_component(struct component_pool *pool, struct
   return state;
 }
 
-/* Checks one component with the frontier engine and stores its order if it is linearizable. */
-static enum component_state decide_by_frontier(struct component_pool *pool, struct component_batch *batch,
-                                               uint32_t component) {
-  batch->method = "frontier";
-  const uint32_t first = pool->components->first[component];
-  const struct frontier_options options = {
-      .order = true, .worlds_max = FRONTIER_WORLDS_MAX, .bytes_max = batch->budget.memory_limit};
-  struct frontier_verdict found;
-  frontier_check(pool->history, pool->components->positions + first, operations_of(pool, component),
-                 pool->options->deadline_ns, &options, &found);
-  batch->counters.worlds += found.counters.worlds;
-  if (found.peak_bytes > batch->budget.bytes_peak)
-    batch->budget.bytes_peak = found.peak_bytes;
-  struct component *self = &pool->states[component];
-  self->failed = found.event;
-  note_proved(self, found.proved);
-  self->placed = (uint32_t)found.order_count;
-  for (size_t i = 0; i < found.order_count; i++)
-    pool->placements[first + i] = (struct placement){found.order[i].event, found.order[i].number};
-  free(found.order);
-  if (found.state == FRONTIER_HOLDS)
-    return COMPONENT_HOLDS;
-  return found.state == FRONTIER_ENDED ? COMPONENT_FAILED : COMPONENT_LEFT;
-}
-
 /* First pass. If there are several components, it limits the states searched in each, so that an easy
  * violation is found before a hard component uses up the budget. */
 static enum component_state decide_first(struct component_pool *pool, struct component_batch *batch,
                                          uint32_t component) {
   const uint64_t limit = FIRST_PASS_STATES + (uint64_t)FIRST_PASS_FACTOR * operations_of(pool, component);
-  return search_component(pool, batch, component, pool->components->count > 1 ? limit : 0);
+  const bool is_limited = pool->components->count > 1 || pool->options->is_brief;
+  return search_component(pool, batch, component, is_limited ? limit : 0);
 }
 
 static enum component_state decide_again(struct component_pool *pool, struct component_batch *batch,
@@ -192,7 +163,6 @@ static void add_counters(struct check_counters *sum, const struct check_counters
   sum->memo_hits += more->memo_hits;
   sum->unknown_dropped += more->unknown_dropped;
   sum->unknown_promoted += more->unknown_promoted;
-  sum->worlds += more->worlds;
 }
 
 /* Groups the components that are in `state` into batches of about `operations` operations each. */
@@ -285,13 +255,9 @@ void pool_decide(const struct history *history, const struct components *compone
                                 .states = xcalloc(count + (size_t)1, sizeof *pool.states),
                                 .placements = xmalloc((operations + (size_t)1) * sizeof *pool.placements)};
   *verdict = (struct pool_verdict){.failed = NONE, .method = "search"};
-  if (options->engine == ENGINE_FRONTIER) {
-    run_pass(&pool, COMPONENT_NOT_BEGUN, BATCH_OPERATIONS, decide_by_frontier, counters, verdict);
-  } else {
-    run_pass(&pool, COMPONENT_NOT_BEGUN, BATCH_OPERATIONS, decide_first, counters, verdict);
-    if (verdict->failed == NONE && count > 1)
-      run_pass(&pool, COMPONENT_LEFT, 1, decide_again, counters, verdict);
-  }
+  run_pass(&pool, COMPONENT_NOT_BEGUN, BATCH_OPERATIONS, decide_first, counters, verdict);
+  if (verdict->failed == NONE && count > 1 && !options->is_brief)
+    run_pass(&pool, COMPONENT_LEFT, 1, decide_again, counters, verdict);
   sum_up(&pool, verdict);
   verdict->peak_bytes += count * sizeof *pool.states + operations * sizeof *pool.placements;
   free(pool.states);

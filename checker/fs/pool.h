@@ -15,17 +15,17 @@
 #include "checker/fs/search/search.h"
 
 struct component_pool_options {
-  enum check_engine engine;
   unsigned threads;      /* at least 1 */
   int64_t deadline_ns;   /* on the monotonic clock */
   uint64_t memory_limit; /* in bytes, for all threads together */
   bool omits_order;      /* the verdict needs no linearization */
+  bool is_brief;         /* a component that needs many states stays undecided */
 };
 
 struct pool_verdict {
   uint32_t failed;       /* first component that is not linearizable, or NONE */
   uint32_t failed_event; /* index of the history event at which that component fails */
-  /* Result of the failed component's search, without the order. All zero if the frontier engine decided. The
+  /* Result of the failed component's search, without the order. The
    * caller frees it with search_result_free(). */
   struct search_result found;
   uint32_t undecided;     /* number of undecided components */

@@ -2,7 +2,7 @@
  *
  * For each seed, every method must agree with brute force. A valid verdict must have a certificate that
  * assay-verify's specification accepts, and an invalid one must have a counterexample that is itself invalid.
- * With --hard, histories are longer, difficult for the frontier engine, and linearizable by construction, so
+ * With --hard, histories are longer, difficult for the search, and linearizable by construction, so
  * brute force is not needed. Prints every disagreement and exits with 1 if there was any. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "checker/checker.h"
-#include "checker/fs/frontier/frontier.h"
 #include "checker/fs/refute/refute.h"
 #include "checker/fs/solver/window.h"
 #include "checker/test/naive.h"
@@ -125,22 +124,6 @@ static void examine_solver(struct examination *examination) {
   problem_free(problem);
 }
 
-/* -- The frontier engine with a very low world limit ----------------------------------------------------- */
-
-/* Runs the frontier engine with a limit of 1 to 3 worlds. It may then give up, but must never reject a valid
- * history. */
-static void examine_narrow_frontier(struct examination *examination) {
-  const struct history *history = examination->history;
-  const struct frontier_options narrow = {.worlds_max = 1 + (uint32_t)history->count % 3};
-  uint32_t positions[RANDOM_OPERATIONS_MAX];
-  for (uint32_t i = 0; i < history->count; i++)
-    positions[i] = i;
-  struct frontier_verdict verdict;
-  frontier_check(history, positions, (uint32_t)history->count, INT64_MAX, &narrow, &verdict);
-  if (examination->expected && verdict.state == FRONTIER_ENDED)
-    complain(examination, "narrow frontier", "rejects a linearizable history at its world limit");
-}
-
 /* ---- Witnesses ---- */
 
 /* Gives the results correct, wrong or missing commit indices. They must not change the verdict. */
@@ -171,12 +154,8 @@ static void examine_seed(const struct brute_settings *settings, uint64_t seed, s
   examination.history = settings->hard ? random_hard_history(seed) : random_history(seed);
   examination.expected = settings->hard || naive_linearizable(examination.history);
   *(examination.expected ? &tally->valid : &tally->invalid) += 1;
-  const struct check_options frontier = {.engine = ENGINE_FRONTIER}, usual = {0},
-                             search = {.engine = ENGINE_SEARCH, .minimise = settings->minimise};
+  const struct check_options usual = {0}, search = {.engine = ENGINE_SEARCH, .minimise = settings->minimise};
   struct check_result result = {0};
-  examine(&examination, &frontier, "frontier", &result);
-  check_result_free(&result);
-  examine_narrow_frontier(&examination);
   examine(&examination, &usual, "default engine", &result);
   tally->replayed += result.method && strcmp(result.method, "replay") == 0;
   check_result_free(&result);

@@ -72,3 +72,21 @@ Test(witness, a_wrong_index_is_reported_but_the_history_stays_valid) {
   check_result_free(&result);
   history_free(history);
 }
+
+/* The indices respect real time, but the read claims to have seen an entry without its effect. */
+Test(witness, an_index_that_contradicts_its_result_is_reported) {
+  static const char lines[] =
+      "{\"index\":0,\"time\":1,\"process\":1,\"type\":\"invoke\",\"f\":\"create\",\"value\":{\"path\":\"/a\"}}\n"
+      "{\"index\":1,\"time\":2,\"process\":2,\"type\":\"invoke\",\"f\":\"exists\",\"value\":{\"path\":\"/a\"}}\n"
+      "{\"index\":2,\"time\":3,\"process\":2,\"type\":\"ok\",\"f\":\"exists\",\"value\":{\"exists\":false},\"commit\":7}\n"
+      "{\"index\":3,\"time\":4,\"process\":1,\"type\":\"ok\",\"f\":\"create\",\"value\":{},\"commit\":7}\n";
+  struct history *history = NULL;
+  struct error error = {0};
+  cr_assert_eq(history_parse("lines", lines, strlen(lines), &history, NULL, &error), 0, "%s", error.message);
+  struct check_result result = check(history, false);
+  cr_assert_eq(result.verdict, VERDICT_VALID);
+  cr_assert(result.hints && strstr(result.hints, "exists /a (index 1) returned commit index 7,"), "%s",
+            result.hints);
+  check_result_free(&result);
+  history_free(history);
+}

@@ -36,11 +36,10 @@ static int print_counters(const char *text, uint64_t seed, enum check_engine eng
   if (status == 0) {
     const struct check_counters *counters = &result.counters;
     printf("%s %" PRIu64 " %s %s states %" PRIu64 " branches %" PRIu64 " absorbed %" PRIu64 " memo %" PRIu64
-           " components %" PRIu64 " dropped %" PRIu64 " promoted %" PRIu64 " worlds %" PRIu64
-           " order %016" PRIx64 "\n",
+           " components %" PRIu64 " dropped %" PRIu64 " promoted %" PRIu64 " order %016" PRIx64 "\n",
            text, seed, verdict_name(result.verdict), result.method, counters->states, counters->branches,
            counters->absorbed, counters->memo_hits, counters->components, counters->unknown_dropped,
-           counters->unknown_promoted, counters->worlds,
+           counters->unknown_promoted,
            checksum(result.linearization, result.linearization_count * sizeof *result.linearization));
     check_result_free(&result);
   } else {

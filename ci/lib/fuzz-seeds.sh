@@ -5,7 +5,7 @@
 samples_of() { # TARGET
   local released='harness/test/released/*/histories/*/*'
   case $1 in
-  history | history-file | stream) git ls-files -- histories/examples histories/corpus "$released" ':!*.md' ':!*.certificate' ;;
+  history | history-file) git ls-files -- histories/examples histories/corpus "$released" ':!*.md' ':!*.certificate' ;;
   certificate) git ls-files -- "$released.certificate" ;;
   schedule) git grep -lE '"schedule": ?1' -- '*.json' ':!harness/test/released' ;;
   plan) git ls-files -- 'simulator/corpus/*.json' ;;
@@ -16,7 +16,6 @@ samples_of() { # TARGET
 seed_of() { # TARGET FILE
   case $1 in
   history) zstd -dcqf "$2" ;;
-  stream) printf @ && zstd -dcqf "$2" ;; # The first byte is the size of a chunk.
   certificate) cat "$2" "${2%.certificate}.jsonl" ;;
   *) cat "$2" ;;
   esac

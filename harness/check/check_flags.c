@@ -9,9 +9,7 @@ struct check_flags check_flags_default(void) {
 void check_flags_declare(struct check_flags *flags, struct flag *all) {
   const struct flag own[] = {
       {"engine", FLAG_STRING, &flags->engine, "NAME",
-       "for file systems: auto (default: commit indices, replay, then search), search (search only) "
-       "or frontier (all states at once)",
-       0, 0},
+       "for file systems: auto (default: commit indices, replay, then search) or search (search only)", 0, 0},
       {"time-budget", FLAG_DURATION, &flags->options.time_budget_ns, "TIME",
        "give up with the verdict unknown after reading and checking a file for this time (default 60s); a counterexample may "
        "take 10 s more",
@@ -33,14 +31,13 @@ void check_flags_declare(struct check_flags *flags, struct flag *all) {
 }
 
 static int choose_engine(const char *name, enum check_engine *engine, struct error *error) {
-  static const char *const names[] = {
-      [ENGINE_AUTO] = "auto", [ENGINE_SEARCH] = "search", [ENGINE_FRONTIER] = "frontier"};
+  static const char *const names[] = {[ENGINE_AUTO] = "auto", [ENGINE_SEARCH] = "search"};
   for (size_t i = 0; i < ARRAY_SIZE(names); i++)
     if (strcmp(name, names[i]) == 0) {
       *engine = (enum check_engine)i;
       return 0;
     }
-  return error_set(error, ERR_BAD_INPUT, "--engine must be auto, search or frontier, not '%s'", name);
+  return error_set(error, ERR_BAD_INPUT, "--engine must be auto or search, not '%s'", name);
 }
 
 int check_flags_take(struct check_flags *flags, struct error *error) {

@@ -1,13 +1,21 @@
 #include "harness/check/recheck.h"
 
+#include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "histories/read_budget.h"
+
 /* A history is checked again when it has grown by this fraction. */
 #define GROWTH 0.2
+/* The checks take at most one part in this many of a processor, so that the load keeps its rate. */
+#define SHARE 3
+/* The limit for a check is this, plus a multiple of the time that reading took. */
 #define BUDGET_NS (10 * NS_PER_S)
+#define BUDGET_READS 4
 
 static int64_t whole_until_ns(const struct recheck *recheck) {
   int64_t until_ns = INT64_MAX;
@@ -32,22 +40,51 @@ static struct history *cut_off(const struct history *history, int64_t until_ns) 
   return cut;
 }
 
-static int read_whole(const struct recheck *recheck, struct history **history, struct error *error) {
-  char merged[] = "/tmp/assay-follow-XXXXXX";
-  const int file = mkstemp(merged);
-  if (file < 0)
-    return error_set_errno(error, ERR_IO, "cannot create a file in /tmp");
-  close(file);
-  struct history *all = NULL;
-  int status = history_merge((const char *const *)recheck->paths, recheck->count, merged, NULL, error);
-  if (status == 0)
-    status = history_read_as(merged, &(struct read_options){.dialect.conventions.is_of_run = true}, &all,
-                             NULL, error);
-  unlink(merged);
-  if (status == 0)
-    *history = cut_off(all, whole_until_ns(recheck));
-  history_free(all);
-  return status;
+/* The merged lines go through a pipe. A file would take as much space as the history, and writing it would
+ * delay the syncs of the system under test. */
+struct merging {
+  const struct recheck *recheck;
+  int ends[2];
+  struct error error;
+};
+
+static void *merge_into_pipe(void *context) {
+  struct merging *merging = context;
+  const struct recheck *recheck = merging->recheck;
+  struct words paths = {0};
+  /* A client that has recorded nothing may have no file. */
+  for (size_t i = 0; i < recheck->count; i++)
+    if (file_exists(recheck->paths[i]))
+      words_add(&paths, "%s", recheck->paths[i]);
+  char pipe[32];
+  snprintf(pipe, sizeof pipe, "/proc/self/fd/%d", merging->ends[1]);
+  history_merge((const char *const *)paths.items, paths.count, pipe, NULL, &merging->error);
+  close(merging->ends[1]);
+  words_free(&paths);
+  return NULL;
+}
+
+static int read_merged(const struct recheck *recheck, struct read_budget *budget, struct history **history,
+                       struct error *error) {
+  struct merging merging = {recheck};
+  pthread_t thread;
+  if (pipe2(merging.ends, O_CLOEXEC) != 0)
+    return error_set_errno(error, ERR_IO, "cannot create a pipe");
+  errno = pthread_create(&thread, NULL, merge_into_pipe, &merging);
+  if (errno != 0)
+    return error_set_errno(error, ERR_IO, "cannot start a thread");
+  char pipe[32];
+  snprintf(pipe, sizeof pipe, "/proc/self/fd/%d", merging.ends[0]);
+  const struct read_options options = {.threads = 1, .budget = budget, .dialect.conventions.is_of_run = true};
+  const int status = history_read_as(pipe, &options, history, NULL, error);
+  /* If the reader stopped early, the merge must not wait for it. */
+  for (char rest[1 << 16]; read(merging.ends[0], rest, sizeof rest) > 0;)
+    continue;
+  pthread_join(thread, NULL);
+  close(merging.ends[0]);
+  if (merging.error.code == 0)
+    return status;
+  return error_set(error, merging.error.code, "%s", merging.error.message);
 }
 
 /* Returns true if the files have grown enough for another check. */
@@ -74,24 +111,50 @@ static void find_culprit(const struct history *counterexample, struct culprit *c
   }
 }
 
-int recheck_look(struct recheck *recheck, bool last, struct culprit *culprit, struct error *error) {
-  struct history *history = NULL;
-  struct check_result result = {0};
-  const struct check_options options = {.time_budget_ns = BUDGET_NS, .threads = 1, .minimise = true};
-  if (recheck->verdict == VERDICT_INVALID || whole_until_ns(recheck) == 0 || !(has_grown(recheck) || last))
-    return 0;
-  int status = read_whole(recheck, &history, error);
+static int check_until(struct recheck *recheck, int64_t until_ns, struct culprit *culprit,
+                       struct error *error) {
+  const int64_t began_ns = time_running_ns();
+  struct read_budget budget;
+  struct history *all = NULL;
+  read_budget_start(&budget, 86400 * NS_PER_S, recheck->memory_budget, false);
+  int status = read_merged(recheck, &budget, &all, error);
+  struct history *history = status == 0 ? cut_off(all, until_ns) : NULL;
+  history_free(all);
   if (!history)
     return status;
   history->conventions.consistency = recheck->consistency;
+  const struct check_options options = {.time_budget_ns =
+                                            BUDGET_NS + BUDGET_READS * (time_running_ns() - began_ns),
+                                        .memory_budget = read_budget_memory_left(&budget),
+                                        .threads = 1,
+                                        .minimise = true};
+  struct check_result result = {0};
   status = check_history(history, &options, &result, error);
   if (status == 0) {
     /* At the level eventual, a run is vacuous until its final read. */
     recheck->verdict = result.verdict == VERDICT_VACUOUS ? VERDICT_VALID : result.verdict;
+    recheck->is_over = result.verdict == VERDICT_INVALID;
     recheck->operations = history->count;
     find_culprit(result.counterexample, culprit);
   }
   check_result_free(&result);
   history_free(history);
   return status;
+}
+
+int recheck_look(struct recheck *recheck, bool last, struct culprit *culprit, struct error *error) {
+  const int64_t until_ns = whole_until_ns(recheck), began_ns = time_running_ns();
+  const bool is_due = until_ns > recheck->due_ns && has_grown(recheck);
+  if (recheck->is_over || !(is_due || last))
+    return 0;
+  const int status = check_until(recheck, until_ns, culprit, error);
+  /* Once all writers have exited, only the last check remains. */
+  if (__builtin_add_overflow(until_ns, SHARE * (time_running_ns() - began_ns), &recheck->due_ns))
+    recheck->due_ns = INT64_MAX;
+  if (status != ERR_BUDGET)
+    return status;
+  /* The final check runs when the nodes have stopped and freed their memory. */
+  recheck->verdict = VERDICT_UNKNOWN;
+  recheck->is_over = true;
+  return 0;
 }

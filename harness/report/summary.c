@@ -243,17 +243,12 @@ static void print_online(FILE *out, const json_t *result) {
   if (!online)
     return;
   const char *operation = document_string(online, "operation", NULL);
-  const int64_t lost = document_integer(online, "parts_lost", 0);
   if (operation)
     fprintf(out, "online   found at %.1f s, %.2f s after the completion of %s\n",
             fmax(0, document_number(online, "found_at_seconds", 0)),
             document_number(online, "found_after_seconds", 0), shown(operation));
   else
-    fprintf(out, "online   %s", result_verdict_name(online, "unknown"));
-  if (!operation && lost > 0)
-    fprintf(out, ": %s left for the final check", quantity_of(lost, "working set").text);
-  if (!operation)
-    fputc('\n', out);
+    fprintf(out, "online   %s\n", result_verdict_name(online, "unknown"));
 }
 
 static void print_check(FILE *out, const json_t *result) {

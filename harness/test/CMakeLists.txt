@@ -19,6 +19,7 @@ assay_test(harness-search ../campaign/search/test/findings_test.c ../campaign/se
 assay_test(harness-system-copy ../store/test/copy_test.c LINK harness-test)
 assay_test(harness-recovery ../run/runner/test/recovery_test.c ../run/runner/test/rejoin_test.c
   ../run/runner/test/recovery_limit_test.c ../run/runner/test/service_test.c LINK harness-test)
+assay_test(harness-recheck ../check/test/recheck_test.c LINK harness-test assay-check-oracle)
 assay_test(harness-losses losses_test.c LINK harness-test assay-check-oracle)
 foreach(name query site)
   assay_test(harness-serve-${name} serve/${name}_test.c LINK harness-test)

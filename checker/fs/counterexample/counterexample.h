@@ -21,7 +21,7 @@ struct failure {
   const uint32_t *positions; /* history indexes of the operations of the component that is not linearizable */
   uint32_t count;
   uint32_t event; /* history event at which the check failed */
-  /* Result of the search of these operations, or NULL if there was no search. If it is SEARCH_REFUTED, a new
+  /* Result of the search of these operations. If it is SEARCH_REFUTED, a new
    * search may not finish in any reasonable time. */
   const struct search_result *found;
 };

@@ -22,8 +22,7 @@
  * kept. */
 #define TRY_STATES 3000u
 #define SURE_STATES 100000u
-#define FIND_PLACE_STATES 200000u /* state limit for locating a failure that the frontier engine found */
-#define SMALL 8                   /* a counterexample with at most this many operations is good enough */
+#define SMALL 8 /* a counterexample with at most this many operations is good enough */
 #define CULPRITS_MAX 16
 
 struct minimiser {
@@ -205,7 +204,7 @@ static struct claim claim_of(const struct problem *problem, const struct refutat
 }
 
 static bool was_refuted(const struct failure *failure) {
-  return failure->found != NULL && failure->found->end == SEARCH_REFUTED;
+  return failure->found->end == SEARCH_REFUTED;
 }
 
 /* Builds the counterexample from the operations marked in `definite`. Removes their versions if the trial
@@ -293,15 +292,8 @@ static bool keep_witnessed(struct minimiser *minimiser, const struct problem *pr
 static bool keep_refuted(struct minimiser *minimiser, bool thoroughly, struct check_result *result,
                          struct claim *claim) {
   const struct failure *failure = minimiser->trial.failure;
-  struct search_result own = {0};
-  const struct search_result *found = failure->found != NULL ? failure->found : &own;
-  struct problem *problem;
-  if (failure->found != NULL) {
-    problem = problem_new(failure->history, failure->positions, failure->count, NULL, true);
-  } else {
-    minimiser->trial.budget.deadline_ns = INT64_MAX;
-    trial_run(&minimiser->trial, minimiser->treatments, FIND_PLACE_STATES, &own, &problem);
-  }
+  const struct search_result *found = failure->found;
+  struct problem *problem = problem_new(failure->history, failure->positions, failure->count, NULL, true);
   allow_time(minimiser, WEAKEN_TIME_MAX_NS);
   const bool is_solved = found->core != NULL;
   const bool is_explained =
@@ -318,7 +310,6 @@ static bool keep_refuted(struct minimiser *minimiser, bool thoroughly, struct ch
     explain_with_core(problem, found->core, found->stuck, thoroughly ? time_running_ns() + time_ns : 0,
                       result, claim);
   }
-  search_result_free(&own);
   problem_free(problem);
   return is_explained || is_solved;
 }
@@ -371,24 +362,14 @@ static bool try_culprits(struct minimiser *minimiser, uint32_t *count, uint32_t 
 
 /* -- Building the result --------------------------------------------------------------------------------- */
 
-/* Searches the remaining operations once more to get an explanation. If the frontier engine gave the verdict,
- * this search may not finish in time. */
-static void explain_rest(struct minimiser *minimiser, const struct check_options *options,
-                         struct check_result *result, struct claim *claim) {
+/* Searches the remaining operations once more to get an explanation. */
+static void explain_rest(struct minimiser *minimiser, struct check_result *result, struct claim *claim) {
   struct search_result found;
   struct problem *problem;
-  const bool searched = options->engine != ENGINE_FRONTIER;
-  minimiser->trial.budget.deadline_ns = searched ? INT64_MAX : time_running_ns() + minimiser->time_ns;
-  enum search_end end = trial_run(&minimiser->trial, minimiser->treatments, 0, &found, &problem);
-  assert(end == SEARCH_IMPOSSIBLE || !searched);
-  if (end != SEARCH_IMPOSSIBLE) {
-    result->explanation =
-        xstrdup("the next result is impossible in every remaining state; the search ran out of time before "
-                "reaching it, so there is no shorter explanation");
-    search_result_free(&found);
-    problem_free(problem);
-    return;
-  }
+  minimiser->trial.budget.deadline_ns = INT64_MAX;
+  [[maybe_unused]] const enum search_end end =
+      trial_run(&minimiser->trial, minimiser->treatments, 0, &found, &problem);
+  assert(end == SEARCH_IMPOSSIBLE);
   result->explanation = explain(problem, &found);
   const uint32_t impossible = problem->facts->impossible;
   claim->contradicted = index_of_step(problem, impossible != NONE ? impossible : found.stuck);
@@ -569,7 +550,7 @@ void minimise(const struct failure *failure, const struct check_options *options
     cut_out_component(failure, result);
   }
   if (result->explanation == NULL)
-    explain_rest(&minimiser, options, result, claim);
+    explain_rest(&minimiser, result, claim);
   claim->is_confirmed = is_confirmed;
   minimiser_free(&minimiser);
 }

@@ -147,8 +147,6 @@ void command_of_data_client(struct words *words, const struct runner_plan *plan,
 
 void command_of_follower(struct words *words, const struct runner_plan *plan) {
   program_add_own(words, "assay", "follow");
-  if (!plan->settings->cluster.system->file_system)
-    words_add(words, "--calls");
   if (consistency_is_weak(plan->settings->consistency))
     words_add(words, "--consistency=%s", consistency_name(plan->settings->consistency).text);
   for (int64_t i = 0; i < plan->settings->client_processes; i++)
