@@ -95,19 +95,27 @@ static int check_levels(const struct history *history, history_checker *check,
   return status;
 }
 
+static int decide_file_system(const struct history *history, const struct check_options *options,
+                              struct check_result *result, struct error *error) {
+  return check_levels(history, check_file_system, options, result, error);
+}
+
+static int decide_objects(const struct history *history, const struct check_options *options,
+                          struct check_result *result, struct error *error) {
+  return check_levels(history, options->program ? check_with_program : check_calls, options, result, error);
+}
+
+#define CHECK_OF(family, check, ...) [family] = check,
+static history_checker *const checkers[] = {FAMILY_TABLE(CHECK_OF)};
+
 static int check_family(const struct history *history, const struct check_options *options,
                         struct check_result *result, struct error *error) {
-  const enum model_family family = history_family(history);
+  enum model_family family = history_family(history);
+  /* A user's model can decide any calls, even if they look like transactions or logs. */
+  if ((options->program || options->object_model) && !family_traits[family].has_paths)
+    family = OBJECT_FAMILY;
   *result = (struct check_result){0};
-  if (family == FILE_SYSTEM_FAMILY)
-    return check_levels(history, check_file_system, options, result, error);
-  if (options->program)
-    return check_levels(history, check_with_program, options, result, error);
-  if (options->object_model || family == OBJECT_FAMILY)
-    return check_levels(history, check_calls, options, result, error);
-  if (family == LOG_FAMILY)
-    return check_logs(history, options, result, error);
-  return check_transactions(history, options, result, error); /* It decides all of their levels. */
+  return checkers[family](history, options, result, error);
 }
 
 int check_history(const struct history *history, const struct check_options *options,

@@ -148,7 +148,7 @@ static char *describe(const struct history *history, const struct check_result *
   struct bytes text = {0};
   if (weaker->writes == GUARANTEE_FAILS) {
     bytes_append_format(&text, "The writes alone are not linearizable either%s",
-                        history_family(history) == OBJECT_FAMILY && blames_read(result)
+                        family_traits[history_family(history)].has_meaning && blames_read(result)
                             ? "; assay check --consistency writes shows why"
                             : "");
   } else if (weaker->writes == GUARANTEE_HOLDS) {

@@ -83,7 +83,7 @@ harness_sources(master/data client.c files.c)
 harness_sources(master/fs batch.c data.c explain.c fs.c get.c ls.c persist.c put.c)
 harness_sources(cli anomalies.c check.c compress.c doctor.c explain.c export.c judge.c list.c mask.c merge.c prune.c replay.c
   report.c run.c run_flags.c shrink.c values.c)
-harness_sources(cli/system new.c system.c try.c try_files.c)
+harness_sources(cli/system new.c system.c try.c try_calls.c try_files.c)
 harness_sources(cli/system/compose compose.c mounts.c project.c script.c)
 if(ASSAY_BUGS)
   harness_sources(master/bugs findings.c processes.c reason.c simulator.c)

@@ -24,13 +24,13 @@ static void spell_out_run(struct history *history) {
 
 static void add_settings(struct history *history, struct text initial, struct words *flags) {
   const struct conventions *conventions = &history->conventions;
-  const enum model_family family = history_family(history);
+  const struct family_traits *family = &family_traits[history_family(history)];
   const bool is_for_program = text_equal(history->model, text_of(PROGRAM_MODEL_NAME));
-  if (conventions->is_of_run && family == OBJECT_FAMILY && !is_for_program)
+  if (conventions->is_of_run && family->has_meaning && !is_for_program)
     spell_out_run(history);
   if (conventions->consistency.level != CONSISTENCY_UNSPECIFIED)
     add_flag(flags, "consistency", text_of(consistency_name(conventions->consistency).text));
-  if (family != FILE_SYSTEM_FAMILY && !is_for_program)
+  if (!family->has_paths && !is_for_program)
     add_flag(flags, "model", history->model);
   add_flag(flags, "keys", text_of(keys_names[history->keys]));
   add_flag(flags, "initial", initial);
@@ -41,7 +41,7 @@ static void add_settings(struct history *history, struct text initial, struct wo
       words_add(flags, "%s=%s", function_forms[function].name.data,
                 returns_names[conventions->returns[function]]);
     }
-  if (family != TRANSACTION_FAMILY && history_is_timed(history) && !clock_is_doubtful(&history->clock))
+  if (!family->has_isolation && history_is_timed(history) && !clock_is_doubtful(&history->clock))
     add_flag(flags, "time-unit", text_of("ns"));
 }
 
@@ -86,7 +86,7 @@ static void add_losses(const struct history *history, struct warnings *losses) {
 void export_prepare(struct history *history, const struct history_flags *given, enum history_format format,
                     struct words *flags, struct warnings *losses) {
   const struct text initial = given->initial ? text_of(given->initial) : history_initial(history);
-  const bool has_transactions = history_family(history) == TRANSACTION_FAMILY;
+  const bool has_transactions = family_traits[history_family(history)].has_steps;
   struct consistency level;
   struct error refusal;
   add_losses(history, losses);

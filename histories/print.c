@@ -274,7 +274,7 @@ struct operation_label operation_label(bool is_transaction, size_t position) {
 }
 
 struct operation_label history_label(const struct history *counterexample, size_t position) {
-  return operation_label(model_traits(counterexample->model)->family == TRANSACTION_FAMILY, position);
+  return operation_label(family_of(model_traits(counterexample->model))->has_steps, position);
 }
 
 void history_print(const struct history *history, size_t most, const char *more, struct bytes *out) {

@@ -301,7 +301,7 @@ static const char *system_level(const struct system_description *system) {
 }
 
 bool system_has_transactions(const struct system_description *system) {
-  return model_traits(text_of(system->model))->family == TRANSACTION_FAMILY;
+  return family_of(model_traits(text_of(system->model)))->has_steps;
 }
 
 struct words system_client_command(const struct system_description *system, const char *command,

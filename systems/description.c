@@ -267,7 +267,7 @@ static int find_builtin(const struct reading *reading, struct system_description
     const enum model_id model = model_named(text_of(system->models.items[i]));
     const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
     if (model == MODEL_COUNTER || model == MODEL_S3 || model == MODEL_POSIX ||
-        model_traits(text_of(system->models.items[i]))->family == LOG_FAMILY ||
+        family_of(model_traits(text_of(system->models.items[i])))->has_offsets ||
         (has_versions && strcmp(name, "etcd") != 0))
       return REFUSE(reading, line_of(reading, "client"),
                     "the built-in client %s does not support the model %s; write a client for it", name,

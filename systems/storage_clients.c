@@ -74,7 +74,7 @@ void system_use_workload(const struct system_description *system, const char *wo
   if (system->has_mounts && found != MOUNT_WORKLOADS)
     model = &model_table[mount_workloads[found].model];
   else if ((system->models.count < 2 || !system_lists_model(system, workload)) &&
-           (!system_has_transactions(system) || model->family != TRANSACTION_FAMILY))
+           (!system_has_transactions(system) || !family_of(model)->has_steps))
     return;
   struct system_description *loaded =
       (struct system_description *)system; /* Only system_own() is constant. */

@@ -621,7 +621,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
       !call->args && text_equal(request->args.function, text_of(TRANSACTION_FUNCTION));
   call->steps = is_transaction ? request->args.value : (struct text){0};
   call->log_function =
-      adapter->model->family == LOG_FAMILY && model_function(adapter->model, request->args.function) >= 0
+      family_of(adapter->model)->has_offsets && model_function(adapter->model, request->args.function) >= 0
           ? request->args.function
           : (struct text){0};
   call->reads_mount = adapter->options.system->has_mounts && function_answers(request->args.function);

@@ -87,7 +87,7 @@ static int leave_out_names(struct generator *generator, bool calls, const char *
     name += strspn(name, " ");
     if (generator->of_mounts < MOUNT_WORKLOADS)
       status = mounts_leave_out(generator->of_mounts, name, &generator->unsupported, error);
-    else if (generator->model->family == TRANSACTION_FAMILY)
+    else if (family_of(generator->model)->has_steps)
       status = lists_leave_out(generator->workload, name, &generator->lacking, error);
     else if (calls)
       status = workload_leave_out(generator->workload, name, &generator->unsupported, error);
@@ -562,7 +562,7 @@ bool workload_is_recorded_write(const struct operation *operation) {
 
 /* Identifies the requests that generator_leave_out() treats as one. */
 static uint64_t support_key(const struct generator *generator, const struct arguments *request) {
-  return request->kind == OPERATION_CALL && generator->model->family != TRANSACTION_FAMILY
+  return request->kind == OPERATION_CALL && !family_of(generator->model)->has_steps
              ? checksum(request->function.data, request->function.size)
              : workload_form(generator->workload, request);
 }
@@ -647,7 +647,7 @@ int generator_leave_out(struct generator *generator, const struct arguments *arg
   if (!is_needed && hash_table_find(&generator->supported, sizeof(uint64_t), support_key(generator, args)))
     return 0;
   const uint32_t form = workload_form(generator->workload, args);
-  const bool is_transaction = generator->model->family == TRANSACTION_FAMILY;
+  const bool is_transaction = family_of(generator->model)->has_steps;
   if (is_transaction && lists_is_single_step(form))
     return error_set(
         error, ERR_UNSUPPORTED,

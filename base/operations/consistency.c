@@ -116,17 +116,17 @@ static const char *missing_models(enum consistency_level level, enum object_kind
 
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error) {
   const struct model_entry *traits = model_traits(text_of(model));
-  if (traits->family == LOG_FAMILY)
+  if (family_of(traits)->only_level == CONSISTENCY_LOG)
     return consistency.level == CONSISTENCY_UNSPECIFIED || consistency.level == CONSISTENCY_LOG
                ? 0
                : error_set(
                      error, ERR_BAD_INPUT,
                      "the level %s is not defined for logs, whose polls may always lag; use the level log",
                      consistency_name(consistency).text);
-  if (traits->family == TRANSACTION_FAMILY &&
+  if (family_of(traits)->has_isolation &&
       (!consistency_is_weak(consistency) || consistency_is_of_transactions(consistency)))
     return 0;
-  if (traits->family == TRANSACTION_FAMILY)
+  if (family_of(traits)->has_isolation)
     return error_set(error, ERR_BAD_INPUT,
                      "the level %s is not defined for transactions; use " ISOLATION_NAMES,
                      consistency_name(consistency).text);
@@ -166,7 +166,7 @@ int consistency_check_model(struct consistency consistency, const char *model, s
 int consistency_check_models(struct consistency consistency, const struct words *models,
                              struct error *error) {
   for (size_t i = 0; i < models->count; i++)
-    if ((models->count == 1 || model_traits(text_of(models->items[i]))->family != LOG_FAMILY) &&
+    if ((models->count == 1 || !family_of(model_traits(text_of(models->items[i])))->only_level) &&
         consistency_check_model(consistency, models->items[i], error) != 0)
       return ERR_BAD_INPUT;
   return 0;

@@ -5,7 +5,7 @@
 #ifndef ASSAY_BASE_OPERATIONS_MODELS_H
 #define ASSAY_BASE_OPERATIONS_MODELS_H
 
-#include "base/base.h"
+#include "base/operations/families.h"
 
 /* How a successful call affects the state, independent of the current state. */
 enum effect {
@@ -34,9 +34,6 @@ struct function {
 
 /* Maelstrom's name for an add to a set. */
 #define BROADCAST_FUNCTION "broadcast"
-
-/* The kinds of history, each of which has its own checker. */
-enum model_family { OBJECT_FAMILY, TRANSACTION_FAMILY, LOG_FAMILY, FILE_SYSTEM_FAMILY };
 
 /* A history that names no model gets the first guessable one that has all of its functions. */
 enum model_id {
@@ -137,6 +134,10 @@ enum model_id model_named(struct text name);
 /* Returns the row with this name or alias. The model fs and unknown names get a row that has only its family.
  */
 const struct model_entry *model_traits(struct text name);
+
+static inline const struct family_traits *family_of(const struct model_entry *model) {
+  return &family_traits[model->family];
+}
 
 /* Returns the index of a function in the model, or -1. */
 int model_function(const struct model_entry *model, struct text name);

@@ -277,7 +277,7 @@ static void judge_rest(struct checked *checked, const struct history_flags *flag
       history, initial_of(history, flags), !history->conventions.is_of_run || !flags->consistency, result);
   if (result->verdict != VERDICT_VALID)
     return;
-  if (model_of(checked)->family != FILE_SYSTEM_FAMILY)
+  if (!family_of(model_of(checked))->has_paths)
     outcomes_add_warnings(&checked->outcomes, &result->warnings);
   if (result_has_verdict(checked->run) && result_verdict(checked->run) != RUN_VALID)
     warnings_add(&result->warnings, warning_gap_if(false, WARNING_RUN_NOT_VALID),

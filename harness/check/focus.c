@@ -35,7 +35,7 @@ static bool passes(const struct read_filter *filter, const struct operation *rea
 static bool find_violation(const struct history *history, const struct read_filter *filter,
                            struct check_result *found) {
   *found = (struct check_result){0};
-  if (model_traits(history->model)->family != TRANSACTION_FAMILY &&
+  if (!family_of(model_traits(history->model))->has_isolation &&
       (!history->model.data || consistency_check_model((struct consistency){.level = CONSISTENCY_WRITES},
                                                        history->model.data, NULL) != 0))
     return false; /* The reads of a queue, for example, change it. */

@@ -39,8 +39,8 @@ static const struct function_slot *slot_of(struct counting *counting, const stru
   const int index = model_function(counting->model, text);
   slot->known = index < 0 ? NULL : &counting->model->functions[index];
   slot->is_control = known == FUNCTION_LAPSE ||
-                     (counting->model->family == LOG_FAMILY && log_function_of(operation) > LOG_POLL);
-  slot->may_be_refused = counting->model->family == TRANSACTION_FAMILY || function_is_conditional(known) ||
+                     (family_of(counting->model)->has_offsets && log_function_of(operation) > LOG_POLL);
+  slot->may_be_refused = family_of(counting->model)->has_steps || function_is_conditional(known) ||
                          known == FUNCTION_OTHER || has_word(" dequeue pop ", text);
   ARRAY_MAKE_ROOM(outcomes->functions, outcomes->count, outcomes->capacity);
   outcomes->functions[outcomes->count++] = (struct function_outcomes){
@@ -105,7 +105,7 @@ static void count_operation(struct counting *counting, const struct operation *o
   function->since_result = has_result ? 0 : function->since_result + has_ended;
   function->misses = has_result || is_refusal ? 0 : function->misses + has_ended;
   bool reads = function->is_read, writes = !reads;
-  if (counting->model->family == TRANSACTION_FAMILY) {
+  if (family_of(counting->model)->has_steps) {
     const struct text steps = operation_input(operation).size > strlen("[]") ? operation_input(operation)
                                                                              : operation_output(operation);
     const size_t count =

@@ -297,14 +297,14 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
 }
 
 struct consistency settings_level_of(const struct settings *settings, const char *model) {
-  const enum model_family family = model_traits(text_of(model))->family;
+  const struct family_traits *family = family_of(model_traits(text_of(model)));
   const char *name = settings->consistency_name ?: settings->cluster.system->consistency;
   struct consistency level = {0};
   if (name)
     consistency_parse("consistency", text_of(name), &level, NULL);
-  if (family == TRANSACTION_FAMILY && !consistency_is_weak(level))
+  if (family->has_isolation && !consistency_is_weak(level))
     return consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
-  return family == LOG_FAMILY ? (struct consistency){.level = CONSISTENCY_LOG} : level;
+  return family->only_level ? (struct consistency){.level = family->only_level} : level;
 }
 
 int64_t settings_hold_isolated_ns(const struct settings *settings) {

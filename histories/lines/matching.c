@@ -53,7 +53,7 @@ bool parser_sees_transaction(const struct parser *parser, struct text function, 
   const struct history *history = parser->history;
   if (!value.data || *value.data != '[' || parser->subject == SUBJECT_FILE_SYSTEM)
     return false;
-  if (is_transaction(value) || model_traits(history->model)->family == TRANSACTION_FAMILY)
+  if (is_transaction(value) || family_of(model_traits(history->model))->has_steps)
     return true;
   if (history->count > 0)
     return operation_is_transaction(&history->operations[0]);
@@ -195,8 +195,7 @@ void line_take_attempt(struct parser *parser, const struct parsed_line *line, st
   struct history *history = parser->history;
   const struct text input = operation_input(line->operation);
   if (text_equal(value, input) ||
-      (history->model.data && model_traits(history->model)->family != TRANSACTION_FAMILY) ||
-      !is_transaction(value))
+      (history->model.data && !family_of(model_traits(history->model))->has_steps) || !is_transaction(value))
     return;
   const struct text steps = transaction_attempted(input, history_text(history, value.data, value.size));
   if (steps.data && !text_equal(steps, input))

@@ -23,7 +23,7 @@ int meaning_settle(const struct history *history, const struct model_entry *mode
   assert(status != 0 || meaning->model);
   if (!meaning->model)
     return status;
-  assert(meaning->model->family == OBJECT_FAMILY);
+  assert(family_of(meaning->model)->has_meaning);
   if (status == 0 && history->objection && meaning->model->functions)
     status = error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   /* The first refusal keeps its message. */

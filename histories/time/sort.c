@@ -191,7 +191,7 @@ static void order_chains(struct event_sorter *sorter, struct timed_event *events
 static size_t most_chains(const struct event_times *times) {
   if (consistency_needs_processes(times->history->conventions.consistency))
     return SIZE_MAX;
-  return times->order == ORDER_OF_MERGED_LINES || history_family(times->history) == TRANSACTION_FAMILY;
+  return times->order == ORDER_OF_MERGED_LINES || family_traits[history_family(times->history)].has_isolation;
 }
 
 /* ---- The history in its new order ---- */

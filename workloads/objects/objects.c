@@ -265,14 +265,13 @@ const struct workload *workload_of_model(const char *model) {
   for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
     if (strcmp(objects[i].workload.description.name, model) == 0)
       return &objects[i].workload;
-  if (model_named(text_of(model)) == MODEL_S3)
-    return &workload_s3.workload;
-  if (model_traits(text_of(model))->family == LOG_FAMILY)
-    return &workload_logs[model_traits(text_of(model))->redelivers].workload;
-  if (model_traits(text_of(model))->family == TRANSACTION_FAMILY)
-    return model_named(text_of(model)) == MODEL_RW_REGISTER ? &workload_rw_registers.workload
-                                                            : &workload_lists.workload;
-  return NULL;
+  static const struct workload *const others[MODEL_COUNT + 1] = {
+      [MODEL_S3] = &workload_s3.workload,
+      [MODEL_LIST_APPEND] = &workload_lists.workload,
+      [MODEL_RW_REGISTER] = &workload_rw_registers.workload,
+      [MODEL_LOG] = &workload_logs[0].workload,
+      [MODEL_AT_LEAST_ONCE_LOG] = &workload_logs[1].workload};
+  return others[model_named(text_of(model))];
 }
 
 bool workload_stores_data(const struct workload *workload) {

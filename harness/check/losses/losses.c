@@ -402,8 +402,8 @@ static void count_counters(struct losses *losses) {
 
 /* ---- All models ---- */
 
-/* Returns true for a queue or stack. The switch has no default, so that a new model must be added to it. */
-static bool count_model(struct losses *losses) {
+/* The switch has no default, so that a new model must be added to it. */
+static void count_objects(struct losses *losses) {
   switch (model_named(losses->history->model)) {
   case MODEL_REGISTER:
   case MODEL_CAS_REGISTER:
@@ -423,44 +423,47 @@ static bool count_model(struct losses *losses) {
       take_set_call(losses, &losses->history->operations[i]);
     count_elements(losses);
     break;
-  case MODEL_RW_REGISTER:
-    losses_take_transactions(losses);
-    count_written_keys(losses);
-    break;
-  case MODEL_LIST_APPEND:
-    losses_take_transactions(losses);
-    count_elements(losses);
-    break;
-  case MODEL_LOG:
-  case MODEL_AT_LEAST_ONCE_LOG:
-    count_logs(losses);
-    break;
   case MODEL_QUEUE:
   case MODEL_UNORDERED_QUEUE:
   case MODEL_AT_LEAST_ONCE_QUEUE:
   case MODEL_STACK:
     count_queues(losses);
-    return true;
+    break;
   case MODEL_VERSIONED_REGISTER:
   case MODEL_LOCK:
   case MODEL_MUTEX:
   case MODEL_ETCD:
   case MODEL_BANK:
   case MODEL_UNIQUE_IDS:
+  case MODEL_COUNT: /* A user's model */
     break;
-  case MODEL_COUNT:
-    if (is(losses->history->model, "fs"))
-      losses_count_paths(losses);
+  case MODEL_RW_REGISTER:
+  case MODEL_LIST_APPEND:
+  case MODEL_LOG:
+  case MODEL_AT_LEAST_ONCE_LOG:
+    assert(!"the model is of another family");
   }
-  return false;
 }
+
+static void count_transactions(struct losses *losses) {
+  losses_take_transactions(losses);
+  if (model_named(losses->history->model) == MODEL_RW_REGISTER)
+    count_written_keys(losses);
+  else
+    count_elements(losses);
+}
+
+#define COUNTER_OF(family, check, reader, losses, ...) [family] = losses,
+static void (*const counters[])(struct losses *losses) = {FAMILY_TABLE(COUNTER_OF)};
 
 /* `losses` has the history, and says which reads are final. */
 static json_t *count_all(struct losses losses) {
   losses.key_value = is(losses.history->model, "key-value");
   losses.redelivers = is(losses.history->model, "at-least-once-queue");
   losses.examples = json_object();
-  const bool queue = count_model(&losses);
+  const struct model_entry *model = model_traits(losses.history->model);
+  const bool queue = model->kind == OBJECT_ITEMS;
+  counters[model->family](&losses);
   json_t *result = json_pack("{s:I}", "acknowledged", (json_int_t)losses.acknowledged);
   for (enum finding finding = 0; finding < (queue ? FINDINGS : MISSING); finding++)
     json_object_set_new(result, finding_names[finding], json_integer((json_int_t)losses.counts[finding]));

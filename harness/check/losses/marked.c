@@ -74,7 +74,7 @@ static void make_plain_calls(struct plain_history *plain, struct text initial) {
 static const struct transaction *accesses_of(struct plain_history *plain, const struct operation *operation) {
   struct transaction *accesses = &plain->accesses;
   accesses->count = 0;
-  if (plain->model->family != TRANSACTION_FAMILY) {
+  if (!family_of(plain->model)->has_steps) {
     ARRAY_MAKE_ROOM(accesses->steps, accesses->count, accesses->capacity);
     accesses->steps[accesses->count++] = (struct transaction_step){
         .is_write = !function_answers(operation->arguments->function),
@@ -261,7 +261,7 @@ static void judge_pass(struct plain_history *plain, const struct history *histor
 static void judge_other_levels(struct plain_history *plain, struct text initial,
                                struct check_result *result) {
   struct warnings unused = {0};
-  plain->view.conventions.consistency = plain->model->family == TRANSACTION_FAMILY
+  plain->view.conventions.consistency = family_of(plain->model)->has_isolation
                                             ? consistency_at_rank(0)
                                             : (struct consistency){CONSISTENCY_SEQUENTIAL};
   json_t *losses = count_losses(plain, initial, &unused);
@@ -280,12 +280,12 @@ struct attempts marked_reads_judge(const struct history *history, struct text in
              names_levels = result->verdict == VERDICT_INVALID && result->weaker.findings &&
                             !consistency_is_invariant(result->consistency) && !history->conventions.is_of_run;
   struct attempts keys = {0};
-  if (!(is_valid || names_levels) || !plain.model->functions || plain.model->family == LOG_FAMILY ||
+  if (!(is_valid || names_levels) || !plain.model->functions || family_of(plain.model)->has_offsets ||
       !history_first_final(history))
     return keys;
   plain.view.model = text_of(plain.model->name);
   plain.view.conventions.consistency = result->consistency;
-  if (plain.model->family == OBJECT_FAMILY && !history->conventions.is_of_run)
+  if (family_of(plain.model)->has_meaning && !history->conventions.is_of_run)
     make_plain_calls(&plain, initial);
   if (is_valid)
     keys = count_keys(&plain, &result->warnings);

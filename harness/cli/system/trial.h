@@ -54,8 +54,15 @@ void trial_end_unless_served(struct trial *trial);
  * the data (such as "not found"), counts as wrong, because the client must have fabricated it. */
 void trial_call_without_nodes(struct trial *trial, const struct arguments *args);
 
-/* The checks for the fs model, defined in try_files.c. Each prints one line per result and counts the wrong
- * ones. */
+extern const char *const trial_outcomes[]; /* The name of each enum outcome */
+
+/* The checks of each family, defined in try_calls.c and try_files.c. Each prints one line per result and
+ * counts the wrong ones. */
+
+void try_objects(struct trial *trial);
+void try_transactions(struct trial *trial);
+void try_logs(struct trial *trial);
+void try_functions_without_nodes(struct trial *trial);
 
 void try_files(struct trial *trial);
 void try_files_without_nodes(struct trial *trial);

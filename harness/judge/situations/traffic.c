@@ -105,7 +105,7 @@ static unsigned relations_of_read(const struct pass *pass, const struct key_stat
   bool is_identified = false;
   for (uint32_t number; pass->writes && found != possible && take_last_number(&value, &number);) {
     const struct recent_write *write = &pass->writes[number % RECENT_WRITES];
-    if (pass->model->family == LOG_FAMILY)
+    if (family_of(pass->model)->has_offsets)
       take_last_number(&value, &(uint32_t){0}); /* The entry's offset */
     is_identified |= write->number <= number;
     if (write->position != 0 && write->number == number)
@@ -211,7 +211,8 @@ static void take_access(struct pass *pass, uint64_t hash, unsigned action, struc
 /* ---- Operations ---- */
 
 /* Only read-only transactions count as reads, because a system may send just those to a replica. */
-static void take_transaction(struct pass *pass) {
+static void take_transaction(struct pass *pass, uint32_t shapes) {
+  (void)shapes;
   const struct text output = operation_output(pass->operation);
   const bool has_lists = pass->has_result && output.data;
   if (transaction_parse(has_lists ? output : operation_input(pass->operation), has_lists, &pass->transaction))
@@ -239,6 +240,19 @@ static uint64_t key_of(const struct pass *pass, const struct arguments *request)
   return checksum_fold(hash, name, strcspn(name, ","));
 }
 
+/* Its first shape says what a request does to its one key. A commit names a block, and no path. */
+static void take_request(struct pass *pass, uint32_t shapes) {
+  const struct arguments request = operation_arguments(pass->operation);
+  if (shapes == 0 || request.kind == OPERATION_COMMIT_BLOCK)
+    return;
+  const unsigned action = pass->actions[__builtin_ctz(shapes)];
+  take_access(pass, key_of(pass, &request), action,
+              action & READS ? operation_output(pass->operation) : request.value);
+}
+
+#define TAKER_OF(family, check, reader, losses, situations, ...) [family] = situations,
+static void (*const takers[])(struct pass *pass, uint32_t shapes) = {FAMILY_TABLE(TAKER_OF)};
+
 static void take_operation(struct pass *pass, const struct operation *operation) {
   const struct arguments request = operation_arguments(operation);
   const struct text output = operation_output(operation);
@@ -264,12 +278,7 @@ static void take_operation(struct pass *pass, const struct operation *operation)
                                       text_equal(output, text_of("\"unsupported\"")));
   }
   pass->had_result[pass->node] = pass->has_result;
-  if (pass->model->family == TRANSACTION_FAMILY) {
-    take_transaction(pass);
-  } else if (shapes != 0 && request.kind != OPERATION_COMMIT_BLOCK) {
-    const unsigned action = pass->actions[__builtin_ctz(shapes)];
-    take_access(pass, key_of(pass, &request), action, action & READS ? output : request.value);
-  }
+  takers[pass->model->family](pass, shapes);
 }
 
 static unsigned action_of(const struct model_entry *model, const struct shapes *shapes, size_t index) {

@@ -105,9 +105,8 @@ static uint32_t last_event_of(const struct explorer_source *source) {
 
 static void find_order(struct longest_order *order, const struct explorer_source *source) {
   const struct history *history = source->input.history;
-  const enum model_family family = history_family(history);
   if (consistency_is_weak(history_as_intended(history).conventions.consistency) ||
-      family == TRANSACTION_FAMILY || family == LOG_FAMILY)
+      !family_traits[history_family(history)].has_points)
     return; /* Its order has no points within the intervals of the operations. */
   if (source->valid && source->result)
     longest_order_take(order, history, source->result->linearization, source->result->linearization_count);
@@ -174,7 +173,7 @@ static void append_charts(struct bytes *page, const struct explorer_source *sour
   json_object_set_new(data, "order", describe_order(&marked, source, &order, &axis));
   json_object_set_new(data, "names", name_processes(history));
   json_object_set(data, "aliases", aliases);
-  json_object_set_new(data, "transactions", json_boolean(history_family(history) == TRANSACTION_FAMILY));
+  json_object_set_new(data, "transactions", json_boolean(family_traits[history_family(history)].has_steps));
   /* Blocks hold no negative times, but operations can precede the start of the load. */
   const int64_t first_ns = history->operations[0].invoke_time_ns;
   const int64_t origin = timed && first_ns < axis.zero ? first_ns : axis.zero;
