@@ -160,7 +160,7 @@ foreach(component Unspecified harness master)
 endforeach()
 assay_install_whole(library ${CMAKE_BINARY_DIR}/lib/libassay-check.a)
 
-foreach(folder base base/operations systems nemesis/schedule histories checker)
+foreach(folder base base/formats base/operations systems nemesis/schedule histories checker)
   block()
     if(ASSAY_SANITIZE MATCHES address AND folder MATCHES "^(base|histories|checker)") # Their property tests compute for minutes.
       set(CMAKE_C_FLAGS_DEBUG "-O1 -g1")

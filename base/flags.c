@@ -49,13 +49,13 @@ void name_guess_try(struct name_guess *guess, const char *known) {
 }
 
 static bool is_name(const char *known, const char *name, size_t length) {
-  return known && strlen(known) == length && memcmp(known, name, length) == 0;
+  return strlen(known) == length && memcmp(known, name, length) == 0;
 }
 
 const struct flag *flags_find(const struct flag *flags, size_t count, const char *name) {
   const size_t length = strcspn(name, "=");
   for (size_t i = 0; i < count; i++)
-    if (is_name(flags[i].name, name, length) || is_name(flags[i].old_name, name, length))
+    if (is_name(flags[i].name, name, length))
       return &flags[i];
   return NULL;
 }
@@ -77,8 +77,7 @@ static const char *long_form(const struct flag_set *set, const char *argument) {
 static int unknown_flag(const struct flag_set *set, const char *name, struct error *error) {
   struct name_guess guess = {.given = name};
   for (size_t i = 0; i < set->count; i++)
-    if (set->flags[i].help)
-      name_guess_try(&guess, set->flags[i].name);
+    name_guess_try(&guess, set->flags[i].name);
   if (guess.nearest)
     return error_set(error, ERR_BAD_INPUT, "unknown flag --%s; did you mean --%s? (see %s --help)", name,
                      guess.nearest, set->program);

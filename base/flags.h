@@ -36,9 +36,8 @@ struct flag {
   enum flag_kind kind;
   void *target;            /* receives the value; left unchanged if the flag is not given */
   const char *placeholder; /* name of the value in --help; NULL for booleans */
-  const char *help;        /* one line of help; NULL for a hidden alias */
+  const char *help;        /* one line of help */
   double low, high;        /* range of a numeric value; both 0 for no limit */
-  const char *old_name;    /* former name of the flag, which is still accepted; NULL if none */
 };
 
 /* A section of --help. */

@@ -30,7 +30,7 @@ assay_embed(report/serve/serve.js serve_serve_js assets)
 # The code that `assay sim` shares with the other commands.
 add_library(assay-harness-common STATIC common/document.c common/help_texts.c common/junit/destination.c common/junit/junit.c
   common/live.c common/seed_range.c common/stops.c common/table.c common/terminal.c settings/bugs.c settings/journal_flags.c)
-target_link_libraries(assay-harness-common PUBLIC assay-version assay-histories assay-master-bugs assay-master-fence-names assay-base
+target_link_libraries(assay-harness-common PUBLIC assay-version assay-formats assay-histories assay-master-bugs assay-master-fence-names assay-base
   PkgConfig::jansson m)
 
 add_library(assay-harness STATIC ${assets})
@@ -53,7 +53,7 @@ harness_sources(judge/features features.c mounts.c violations.c)
 harness_sources(judge/places coverage.c suspects.c)
 harness_sources(judge/situations admin.c faults.c load.c recorded.c rows.c situations.c traffic.c)
 harness_sources(judge/verdict client_exits.c disk_limits.c crashes.c credentials.c effects.c files.c findings.c history.c images.c judgement.c
-  locks.c members.c mounts.c reader.c remarks.c requested.c result.c strength.c verdict.c)
+  locks.c members.c mounts.c reader.c remarks.c requested.c result.c strength.c upgrade.c verdict.c)
 harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)
 harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
 harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)

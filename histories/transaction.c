@@ -55,7 +55,7 @@ bool operation_is_transaction(const struct operation *operation) {
 }
 
 enum model_id history_transaction_model(const struct history *history) {
-  if (model_traits(history->model)->family == TRANSACTION_FAMILY)
+  if (family_of(model_traits(history->model))->has_steps)
     return model_named(history->model);
   struct transaction transaction = {0};
   bool has_write = false, has_registers = false;

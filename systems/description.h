@@ -145,13 +145,13 @@ struct system_description {
   int engine_line;  /* the line of a start command that seems to run `docker run` or the like, or 0 */
 };
 
-/* Returns true if `name` is a system in the working directory that takes precedence over a shipped one. */
-bool system_is_local(const char *name);
+/* Returns true if `name` means a shipped system although the working directory has one of that name. */
+bool system_hides_folder(const char *name);
 
 /* Loads the description in a folder. */
 int system_open(const char *directory, struct system_description **system, struct error *error);
 
-/* Loads a system by name: one that ships with Assay, a folder path, a folder in the working directory, or an
+/* Loads a system by name: the shipped one, or else the folder with that path, or else an
  * example ("examples/toy"). Returns ERR_NOT_FOUND, or ERR_BAD_INPUT with the file and line of an error. */
 int system_find(const char *name, struct system_description **system, struct error *error);
 /* Loads the description behind a flag such as --s3, from the shipped folder endpoints/. */

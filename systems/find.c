@@ -18,28 +18,29 @@ static bool is_system(const char *directory) {
   return there;
 }
 
-bool system_is_local(const char *name) {
-  /* These always mean the shipped system. Never extend the list: a command that names a user's folder would
-   * then test another system. */
-  static const char *const reserved[] = {"assay",   "consul", "dqlite",  "etcd",     "galera", "maelstrom",
-                                         "mongodb", "nats",   "patroni", "rabbitmq", "redis",  "zookeeper"};
-  for (size_t i = 0; i < ARRAY_SIZE(reserved); i++)
-    if (strcmp(name, reserved[i]) == 0)
-      return false;
-  return is_system(name);
+static bool is_path(const char *name) {
+  return strchr(name, '/') || name[0] == '.';
+}
+
+bool system_hides_folder(const char *name) {
+  char *shipped = system_shipped_directory(), *directory = path_join(shipped, name);
+  const bool hides =
+      !is_path(name) && is_system(directory) && is_system(name) && !file_is_same(name, directory);
+  free(directory);
+  free(shipped);
+  return hides;
 }
 
 int system_find(const char *name, struct system_description **system, struct error *error) {
   char *shipped = system_shipped_directory(), *directory = path_join(shipped, name),
        *share = path_join(shipped, "..");
   char *example = path_join(share, name); /* finds "examples/toy" from any working directory */
-  const bool is_path = strchr(name, '/') || name[0] == '.';
   int status;
-  if (!is_path && is_system(directory) && !system_is_local(name))
+  if (!is_path(name) && is_system(directory))
     status = system_open(directory, system, error);
   else if (is_system(name))
     status = system_open(name, system, error);
-  else if (is_path && name[0] != '/' && name[0] != '.' && is_system(example))
+  else if (is_path(name) && name[0] != '/' && name[0] != '.' && is_system(example))
     status = system_open(example, system, error);
   else
     status = error_set(error, ERR_NOT_FOUND,

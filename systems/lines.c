@@ -147,7 +147,7 @@ static bool could_be_key(const struct lines *lines, const struct line *head, con
     return true;
   if (is_assignment(head, line) || description_matches(line->rest, "^:[^ \t]"))
     return false;
-  if (line->key->syntax == VALUE_COMMAND && !line->key->is_recent && is_given_elsewhere(lines, head, line))
+  if (line->key->syntax == VALUE_COMMAND && !line->key->repeats && is_given_elsewhere(lines, head, line))
     return false;
   const char *text = skip_blanks(line->rest);
   if (has_equals(line) || *line->rest == ':')
@@ -162,15 +162,14 @@ static bool could_be_key(const struct lines *lines, const struct line *head, con
 static int classify(const struct lines *lines, const struct line *head, const struct line *line,
                     const struct description_value *value, bool *continues) {
   const bool indented = line->indent > head->indent;
-  *continues = indented || (value->backslash && (!line->key || line->key->is_recent));
+  *continues = indented || (value->backslash && !line->key);
   if (!indented || !line->key || description_value_is_open(value))
     return 0;
   if (head->key->syntax == VALUE_NUMBER || head->key->syntax == VALUE_WORD) {
     *continues = value->text.size == 0;
     return 0;
   }
-  if ((line->key->is_recent && strcmp(head->key->flag.name, "action") != 0) ||
-      !could_be_key(lines, head, line))
+  if (!could_be_key(lines, head, line))
     return 0;
   return SOURCE_REFUSE(
       lines->source, line->number,

@@ -26,7 +26,7 @@ struct description_key {
   struct flag flag; /* values are converted by the command-line flag code */
   enum value_syntax syntax;
   bool per_role;
-  bool is_recent;         /* no key in a release, so a line that then continued a value still does */
+  bool repeats;           /* a description may have this command several times */
   const char *choices[2]; /* set if the key has only two values */
 };
 

@@ -10,6 +10,7 @@
 #include "workloads/adapter.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -99,7 +100,6 @@ struct adapter {
   bool answered;                   /* Some program has sent a valid response. */
   bool served;                     /* Some program has responded with ok. */
   int64_t complain_ns;             /* Earliest time for the next "no ok yet" message. */
-  bool warned_of_node;             /* A response has named an unknown node. */
   bool closing;
 };
 
@@ -220,9 +220,8 @@ static bool read_answer(const char *line, struct parsed_response *response) {
   return jscan_end(&json);
 }
 
-/* Returns the number of the node with this name or address, which is given as JSON, or 0. Another value is
- * not an error, because a client of an earlier release may use the member for its own purposes. */
-static uint64_t find_node(struct adapter *adapter, struct text json) {
+/* Returns the number of the node with this name or address, which is given as JSON, or 0. */
+static uint64_t find_node(const struct adapter *adapter, struct text json) {
   if (!json.data)
     return 0;
   for (size_t i = 0; i < adapter->options.address_count && json.data[0] == '"'; i++) {
@@ -232,11 +231,20 @@ static uint64_t find_node(struct adapter *adapter, struct text json) {
     if (text_equal(given, text_of(name)) || text_equal(given, text_of(adapter->options.addresses[i] ?: name)))
       return i + 1;
   }
-  if (!adapter->warned_of_node)
-    fprintf(stderr,
-            "the \"node\" of a response is ignored: use a name such as \"n1\", or an entry of NODES\n");
-  adapter->warned_of_node = true;
   return 0;
+}
+
+/* Returns true for a JSON string such as "n4" or "host:7000". A node that has joined is not in NODES. */
+static bool may_name_node(struct text json) {
+  if (json.data[0] != '"')
+    return false;
+  struct text start = without_quotes(json);
+  const size_t size = start.size;
+  while (start.size > 0 && isdigit((unsigned char)start.data[start.size - 1]))
+    start.size--;
+  if (start.size == size || start.size == 0)
+    return false;
+  return text_equal(start, text_of("n")) || start.data[start.size - 1] == ':';
 }
 
 /* Returns NULL if the value of an ok repeats the steps of the call, and otherwise a description. */
@@ -290,9 +298,11 @@ static const char *take_answer(struct adapter_program *program, const struct par
       log_end_of(call->log_function, response->value) < 0)
     return function_answers(call->log_function) ? LOG_ENTRIES_FORM " from 0"
                                                 : LOG_OFFSET_FORM " and not negative";
+  call->named_node = find_node(program->adapter, response->node);
+  if (response->node.data && call->named_node == 0 && !may_name_node(response->node))
+    return "\"node\" must be a name such as \"n1\", or an entry of NODES; rename a member that means something else";
   if (!program->answered)
     note_first_answer(program);
-  call->named_node = find_node(program->adapter, response->node);
   struct text payload = types[i].outcome == OUTCOME_OK ? response->value : response->error;
   if (types[i].code == ANSWER_UNSUPPORTED)
     payload = text_of("\"unsupported\"");

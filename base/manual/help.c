@@ -94,7 +94,7 @@ static void print_flags(FILE *out, const struct flag_set *set) {
   }
   fprintf(out, "\nflags%s:\n", set->groups ? " for the output" : "");
   for (size_t i = 0; i < set->count; i++)
-    if (set->flags[i].help && !is_printed[i])
+    if (!is_printed[i])
       print_flag(out, &set->flags[i], set->flags[i].help);
   free(is_printed);
   help_print_row(out, "--help", FLAG_COLUMN,
@@ -128,7 +128,7 @@ void help_print(FILE *out, const struct flag_set *set) {
   struct bytes all = {0};
   bytes_append_format(&all, "%s\n", set->summary);
   for (size_t i = 0; i < set->count; i++)
-    bytes_append_format(&all, "%s\n", set->flags[i].help ?: "");
+    bytes_append_format(&all, "%s\n", set->flags[i].help);
   manual_print_folder(out, (const char *)all.data);
   bytes_free(&all);
 }

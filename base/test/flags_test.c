@@ -15,7 +15,7 @@ static const struct flag flags[] = {
     {"memory", FLAG_SIZE, &size, "BYTES", "memory", 0, 0},
     {"rate", FLAG_DOUBLE, &rate, "N", "rate", 0, 0},
     {"json", FLAG_BOOL, &json, NULL, "JSON", 0, 0},
-    {"store", FLAG_STRING, &store, "DIR", "where", 0, 0, "keep"},
+    {"store", FLAG_STRING, &store, "DIR", "where", 0, 0},
     {"peer", FLAG_LIST, &peers, "P", "peer", 0, 0},
 };
 static const struct flag_set set = {"test", "tests", "FILE…", flags, ARRAY_SIZE(flags)};
@@ -27,14 +27,6 @@ static int parse(char **argv, int argc, int *kept, struct error *error) {
 #define PARSE(kept, error, ...)                                                                              \
   parse((char *[]){"test", __VA_ARGS__, NULL}, (int)ARRAY_SIZE(((char *[]){"test", __VA_ARGS__})), kept,     \
         error)
-
-Test(flags, an_old_name_sets_the_same_flag) {
-  int kept;
-  struct error error = {0};
-  cr_assert_eq(PARSE(&kept, &error, "--keep=old"), 0, "%s", error.message);
-  cr_assert_str_eq(store, "old");
-  cr_assert_eq(PARSE(&kept, &error, "--kee=other"), ERR_BAD_INPUT);
-}
 
 Test(flags, every_kind_is_parsed) {
   int kept;

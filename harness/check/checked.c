@@ -248,15 +248,14 @@ static bool is_history_of_store(const char *path) {
 static json_t *read_run_result(const struct checked *checked, bool names_run, struct warnings *warnings) {
   if (!is_history_of_store(checked->path))
     return NULL;
-  char *result_path = checked_sibling_path(checked->path, "result.json"),
-       *test = checked_sibling_path(checked->path, "test.json");
-  json_t *result = document_read(result_path, NULL);
+  char *run = checked_sibling_path(checked->path, "."), *test = path_join(run, "test.json");
+  json_t *result = document_read_in(run, "result.json", NULL);
   if (!result_has_verdict(result) && file_exists(test))
     warnings_add(
         warnings, warning_gap_if(names_run, WARNING_RUN_NOT_VALID),
         "warning: its run has no verdict, and this checks only the history; assay judge also checks crashes, recovery and the final read");
   free(test);
-  free(result_path);
+  free(run);
   return result;
 }
 
@@ -284,7 +283,7 @@ static void judge_rest(struct checked *checked, const struct history_flags *flag
                  "warning: its run is not valid, and this checks only the history");
 }
 
-/* The history of an older run does not say which of its reads were final. */
+/* A run has counted the losses of its final read, which may rule out the weaker levels. */
 static void take_final_read(struct checked *checked) {
   const json_t *run = checked->run, *losses = json_object_get(run, "final_read");
   checked->loss = losses_title(losses, explanation_has_two_writers(json_object_get(run, "story")));

@@ -38,15 +38,15 @@ static bool is_of_shrunk_plan(const char *history_path) {
 
 static void surroundings_read(const char *history_path, struct surroundings *around) {
   char *events = checked_sibling_path(history_path, "events.jsonl"),
-       *parameters = checked_sibling_path(history_path, "test.json");
+       *run = checked_sibling_path(history_path, ".");
   *around = (struct surroundings){0};
   around->known = file_exists(events) && !is_of_shrunk_plan(history_path) &&
                   timeline_read(events, &around->timeline, NULL) == 0;
-  json_t *test = file_exists(parameters) ? document_read(parameters, NULL) : NULL;
+  json_t *test = document_read_in(run, "test.json", NULL);
   around->primary_reads = strcmp(document_string(test, "reads", ""), "primary") == 0;
   json_decref(test);
   free(events);
-  free(parameters);
+  free(run);
 }
 
 /* Prints a line such as "process 7 at n2 (term 4), 12.041 s to 12.044 s, commit index 133087", omitting what

@@ -24,7 +24,9 @@ static int add_allowed(const struct flag_list *allowed, struct stored_run *store
   if (allowed->count == 0)
     return 0;
   /* Only the evidence says which model a run had. */
-  struct words shapes = stored->evidence.lacking ? (struct words){0} : rotation_shape_names(settings);
+  struct words shapes = evidence_supports(&stored->evidence, CHECK_SITUATIONS)
+                            ? rotation_shape_names(settings)
+                            : (struct words){0};
   const int status = situations_check_allowed(&(struct strictness){.allowed = *allowed}, &shapes, error);
   words_free(&shapes);
   for (size_t i = 0; i < allowed->count && own->count < FLAG_LIST_MAX; i++)
@@ -45,10 +47,10 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
   stored->settings.memory_budget = settings->memory_budget ?: stored->settings.memory_budget;
   if (add_allowed(&settings->allowed, stored, error) != 0)
     return ERR_BAD_INPUT;
-  const bool can_store = !evidence->lacking && access(evidence->run, W_OK) == 0;
+  const bool can_store = !evidence->unrepeatable && access(evidence->run, W_OK) == 0;
   if (is_open && !can_store)
     fprintf(stderr, "assay judge: warning: the result is not stored, because the run is %s\n",
-            evidence->lacking ? "from an older version" : "read-only");
+            evidence->unrepeatable ? "without " STORE_EVIDENCE : "read-only");
   if (masking_adopt(evidence->run, error) != 0)
     return ERR_IO;
   json_t *result = analyse(evidence, is_open && can_store && settings->allowed.count == 0);

@@ -20,7 +20,7 @@ struct prune {
   int64_t keep, older_than_ns; /* The values of --keep and --older; -1 if not given */
   struct flag_list verdicts;   /* The values of --verdict */
   unsigned states; /* Bit i is set if runs in state states[i] may be removed; 0 if no state was given */
-  bool valid, only_data, dry_run, json;
+  bool only_data, dry_run, json;
   size_t removed, held;
   uint64_t bytes;
 };
@@ -39,7 +39,6 @@ static unsigned state_bit(struct text name) {
 }
 
 static int choose_states(struct prune *prune, struct error *error) {
-  prune->states = prune->valid ? state_bit(text_of("valid")) : 0;
   for (size_t i = 0; i < prune->verdicts.count; i++)
     for (const char *at = prune->verdicts.items[i];; at++) {
       const struct text word = text_make(at, strcspn(at, ","));
@@ -235,12 +234,10 @@ int prune_command(int argc, char **argv) {
       {"keep", FLAG_INT, &prune.keep, "N", "always keep the newest N runs", 0, 1e9},
       {"older", FLAG_STRING, &prune.older, "TIME",
        "remove only runs older than TIME, which needs a unit: 30d, 12h", 0, 0},
-      {"older-than", FLAG_DURATION, &prune.older_than_ns, "TIME", NULL, 0, 9e18},
       {"verdict", FLAG_LIST, &prune.verdicts, "WORD,…",
        "remove only runs that are valid, invalid, unknown, vacuous, failed, interrupted, "
        "unfinished or damaged",
        0, 0},
-      {"valid", FLAG_BOOL, &prune.valid, NULL, NULL, 0, 0},
       {"name", FLAG_STRING, &prune.name, "TEST", "remove only runs of this test", 0, 0},
       {"only-data", FLAG_BOOL, &prune.only_data, NULL,
        "remove only the nodes' data directories, nodes/*/data", 0, 0},

@@ -399,8 +399,8 @@ static int choose_machines(struct settings *s, struct error *error) {
   return s->delegated ? 0 : status; /* only the control host knows its nodes */
 }
 
-/* Warns of each flag in `given`, the parsed command line, that has no effect on the run `s`. Earlier releases
- * accepted these flags, so they are no error. */
+/* Warns of each flag in `given`, the parsed command line, that has no effect on the run `s`. They are no
+ * error, so that one script can pass the same flags to several systems. */
 static void warn_of_unused_flags(const struct settings *s, struct settings *given) {
   const bool is_running = s->cluster.system->external;
   const struct {

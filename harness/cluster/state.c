@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/formats/formats.h"
 #include "harness/cluster/reference/workers.h"
 #include "harness/common/document.h"
 
@@ -140,6 +141,7 @@ int cluster_state_save(const char *store, const struct cluster_state *state, str
   json_t *document = cluster_state_json(state, nodes_json(state));
   document_set(document, "cluster_id", state->cluster_id);
   json_object_set_new(document, "certificates", json_string(state->certificates));
+  stored_stamp(STORED_CLUSTER_STATE, document);
   char *path = file_of(store, "state.json");
   const int status = document_write(path, document, error);
   free(path);

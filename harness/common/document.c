@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/formats/formats.h"
+
 int document_write(const char *path, const json_t *document, struct error *error) {
   char *text = json_dumps(document, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
   if (!text)
@@ -33,8 +35,9 @@ json_t *document_read(const char *path, struct error *error) {
   return document;
 }
 
-int document_write_in(const char *directory, const char *name, const json_t *document, struct error *error) {
+int document_write_in(const char *directory, const char *name, json_t *document, struct error *error) {
   char *path = path_join(directory, name);
+  stored_stamp(stored_kind_of(name), document);
   const int status = document_write(path, document, error);
   free(path);
   return status;
@@ -43,6 +46,10 @@ int document_write_in(const char *directory, const char *name, const json_t *doc
 json_t *document_read_in(const char *directory, const char *name, struct error *error) {
   char *path = path_join(directory, name);
   json_t *document = document_read(path, error);
+  if (stored_upgrade(stored_kind_of(name), path, document, error) != 0) {
+    json_decref(document);
+    document = NULL;
+  }
   free(path);
   return document;
 }

@@ -17,8 +17,9 @@ int document_write(const char *path, const json_t *document, struct error *error
  * names the file and, for invalid JSON, the line. */
 json_t *document_read(const char *path, struct error *error);
 
-/* Like document_write() and document_read(), for the file `name` in `directory`. */
-int document_write_in(const char *directory, const char *name, const json_t *document, struct error *error);
+/* Like document_write() and document_read(), for the file `name` in `directory`. If the name has a format
+ * (base/formats/formats.h), writing adds its number to `document`, and reading upgrades it. */
+int document_write_in(const char *directory, const char *name, json_t *document, struct error *error);
 json_t *document_read_in(const char *directory, const char *name, struct error *error);
 
 /* Each of these returns the value of a member, or `otherwise` if the member is missing or has another type.

@@ -7,6 +7,7 @@
 #include "harness/common/document.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/verdict/crashes.h"
+#include "harness/judge/verdict/upgrade.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
 
@@ -80,27 +81,19 @@ static bool wrong_data_recurs(const json_t *original, const char *wanted, const 
   return !is_loss || !json_object_get(original, "final_read");
 }
 
-static struct log_message first_line(const json_t *result, size_t node) {
-  return log_message_of(
-      document_string(json_array_get(json_object_get(result, "log_errors"), node), "line", ""), 0);
-}
-
 /* A panic is a failed restart if it happens to last until the end of the run. */
 static bool is_same_panic(const char *panic, const char *restart, const json_t *result_of_restart) {
   return text_begins(text_of(panic), text_of(CLASS_PANIC ": ")) && strcmp(restart, CLASS_RESTART) == 0 &&
          document_is(result_of_restart, RESTART_FAILURE, panic + strlen(CLASS_PANIC ": "));
 }
 
-/* A result without details names a log error by its words. */
 static bool is_same_class(const json_t *original, const char *wanted, const json_t *result,
                           const char *found) {
   const char *pattern = class_message(wanted), *message = class_message(found);
   if (!pattern || !message)
     return strcmp(wanted, found) == 0 || is_same_panic(wanted, found, result) ||
            is_same_panic(found, wanted, original);
-  return log_message_matches(pattern, message) ||
-         (!json_object_get(json_array_get(json_object_get(original, "log_errors"), 0), "details") &&
-          log_error_had_words(result, message, pattern));
+  return log_message_matches(pattern, message) || upgrade_has_same_words(original, pattern, result, message);
 }
 
 static bool is_damage(const char *class) {
@@ -126,11 +119,8 @@ bool class_recurs(const json_t *original, const json_t *result) {
                                       : is_same_class(original, wanted.text, result, entry->class.text);
     recurs |= is_same_damage(original, wanted.text, result, entry->class.text);
   }
-  /* Early releases stored only the whole line. */
-  if (strcmp(wanted.text, usual_classes[CHECK_LOG]) == 0 &&
-      judgement_find(&judgement, CHECK_LOG, IS_VIOLATED))
-    for (size_t node = 0; node < json_array_size(json_object_get(result, "log_errors")); node++)
-      recurs |= strcmp(first_line(original, 0).text, first_line(result, node).text) == 0;
+  if (judgement_find(&judgement, CHECK_LOG, IS_VIOLATED))
+    recurs |= upgrade_has_same_line(original, wanted.text, result);
   judgement_free(&judgement);
   return recurs;
 }

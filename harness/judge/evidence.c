@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/formats/formats.h"
 #include "harness/common/document.h"
 #include "harness/store/store.h"
 
-#define FORMAT_VERSION 1
 #define PARTS "parts/"
 
 /* A check may use only these properties of the system, because its folder can change or vanish. */
@@ -52,10 +52,10 @@ void evidence_write(const struct run_evidence *evidence) {
   const struct runner_outcome *outcome = evidence->outcome;
   const struct stored_run all = {.settings = *evidence->settings, .system = *system, .outcome = *outcome};
   json_t *document =
-      json_pack("{s:i, s:s, s:s?, s:b, s:i, s:b, s:s?, s:s?, s:s, s:s, s:I, s:o}", "evidence", FORMAT_VERSION,
-                "system", as_utf8(system->name), "model", system->model, "has_probe", system->probe != NULL,
-                "serving_nodes", (int)system_serving_nodes(system, (size_t)all.settings.cluster.nodes),
-                "finished", outcome->ending == RUNNER_FINISHED, "error",
+      json_pack("{s:s, s:s?, s:b, s:i, s:b, s:s?, s:s?, s:s, s:s, s:I, s:o}", "system", as_utf8(system->name),
+                "model", system->model, "has_probe", system->probe != NULL, "serving_nodes",
+                (int)system_serving_nodes(system, (size_t)all.settings.cluster.nodes), "finished",
+                outcome->ending == RUNNER_FINISHED, "error",
                 outcome->ending == RUNNER_FAILED ? as_utf8(outcome->message) : NULL, "teardown_error",
                 outcome->teardown.code != 0 ? as_utf8(outcome->teardown.message) : NULL, "mount_warning",
                 as_utf8(outcome->mount_warning), "link", outcome->link, "responses",
@@ -78,41 +78,14 @@ void evidence_write(const struct run_evidence *evidence) {
 
 /* ---- Loading ---- */
 
-/* Returns a stand-in for the evidence.json of an older run, whose result has some of the same members. */
-static json_t *reconstruct(const json_t *test, struct run_evidence *evidence) {
-  json_t *result = evidence->recorded, *document = result ? json_copy(result) : json_object();
-  const char *workload = document_string(test, "workload", "");
-  const bool has_features = document_string(test, "s3", NULL) ||
-                            json_array_size(json_object_get(test, "dirs")) > 0 ||
-                            json_object_get(result, "features") || json_object_get(result, "mount_warnings");
-  const bool ours = !has_features && !document_string(test, "system", NULL);
-  const bool lacks_pattern = !json_object_get(test, "log_errors") &&
-                             (result ? json_object_get(result, "log_errors") != NULL : !ours);
-  /* The time scale, on which the cause of a crash depends, has been stored as long as the level. */
-  const bool lacks_crashes = !json_object_get(test, ours ? "crashes" : "consistency");
-  const bool lacks[CHECKS] = {[CHECK_SITUATIONS] = true,
-                              [CHECK_FEATURE] = has_features,
-                              [CHECK_LOG] = lacks_pattern,
-                              [CHECK_CRASH] = lacks_crashes,
-                              [CHECK_COMPLETION] = !result};
-  for (enum check check = 0; check < CHECKS; check++)
-    if (lacks[check])
-      evidence->lacking |= 1u << check;
-  const json_int_t responses = document_integer(result, "ok", 0) + document_integer(result, "fail", 0);
-  json_object_update_new(document, json_pack("{s:b, s:b, s:s, s:I}", "ours", ours, "finished", true, "model",
-                                             workload, "responses", responses));
-  return document;
-}
-
 static bool is_well_formed(json_t *document) {
-  int version, number;
+  int number;
   json_t *any;
   for (size_t i = 0; i < ARRAY_SIZE(truths); i++)
     if (!json_is_boolean(json_object_get(document, truths[i].name)))
       return false;
-  return json_unpack(document, "{s:i, s:b, s:i, s:i, s:o, s:{}}", "evidence", &version, "has_probe", &number,
-                     "serving_nodes", &number, "responses", &number, "error", &any, "sizes") == 0 &&
-         version == FORMAT_VERSION;
+  return json_unpack(document, "{s:i, s:b, s:i, s:i, s:o, s:{}}", "evidence", &number, "has_probe", &number,
+                     "serving_nodes", &number, "responses", &number, "error", &any, "sizes") == 0;
 }
 
 static void take_document(struct stored_run *stored) {
@@ -149,6 +122,9 @@ static void take_document(struct stored_run *stored) {
   snprintf(outcome->mount_warning, sizeof outcome->mount_warning, "%s",
            document_string(document, "mount_warning", ""));
   snprintf(outcome->link, sizeof outcome->link, "%s", document_string(document, "link", ""));
+  for (enum check check = 0; check < CHECKS; check++)
+    if (document_lists(json_object_get(document, "unrepeatable"), check_names[check]))
+      stored->evidence.unrepeatable |= 1u << check;
   stored->evidence.responses = document_integer(document, "responses", 0);
   json_t *sizes = file_sizes(stored->evidence.run), *size;
   char *history = store_run_history(stored->evidence.run);
@@ -167,13 +143,17 @@ int evidence_load(const char *run, struct stored_run *stored, struct error *erro
   struct error cause = {0};
   if (store_run_check_files(run, error) != 0 || !(stored->test = document_read_in(run, "test.json", error)))
     return ERR_IO;
-  json_t *result = document_read_in(run, "result.json", NULL);
+  /* A damaged result is replaced, but a newer one must not be. */
+  struct error of_result = {0};
+  json_t *result = document_read_in(run, "result.json", &of_result);
+  if (of_result.code == ERR_UNSUPPORTED)
+    return error_set(error, ERR_UNSUPPORTED, "%s", of_result.message);
   stored->evidence.recorded = result_history_verdict(result) != RUN_FAILED ? json_incref(result) : NULL;
   stored->evidence.command = document_string(stored->test, "command", "");
   json_decref(result);
   stored->document = document_read_in(run, STORE_EVIDENCE, &cause);
   if (cause.code == ERR_NOT_FOUND)
-    stored->document = reconstruct(stored->test, &stored->evidence);
+    stored->document = stored_evidence_of(stored->test, stored->evidence.recorded);
   else if (!is_well_formed(stored->document))
     return error_set(
         error, ERR_CORRUPT,
@@ -183,7 +163,7 @@ int evidence_load(const char *run, struct stored_run *stored, struct error *erro
   take_document(stored);
   cluster_settings_system(&stored->settings.cluster, NULL);
   if (settings_from_json(stored->test, &stored->settings, &cause) != 0 ||
-      (!stored->evidence.lacking &&
+      (evidence_supports(&stored->evidence, CHECK_SITUATIONS) &&
        settings_check_workload(&stored->system, settings_recorded_workload(&stored->settings),
                                stored->settings.leave_out.items, &cause) != 0))
     return error_set(error, ERR_CORRUPT, "%s/test.json is damaged (%s): get a complete copy of the run", run,

@@ -1,5 +1,5 @@
 /* findings.h: presents the members of result.json that the report and the pages of `assay serve` share. Each
- * function accepts NULL and the results of older versions, which lack most of these members. */
+ * function accepts NULL and results that lack most of these members. */
 #ifndef ASSAY_HARNESS_REPORT_FINDINGS_H
 #define ASSAY_HARNESS_REPORT_FINDINGS_H
 

@@ -10,6 +10,7 @@
 #include "harness/common/html.h"
 #include "harness/judge/errors.h"
 #include "harness/judge/verdict/reader.h"
+#include "harness/judge/verdict/upgrade.h"
 #include "harness/report/findings.h"
 #include "harness/report/history/explorer.h"
 #include "harness/report/log_section.h"
@@ -316,8 +317,8 @@ static void read_events(struct material *material) {
   free(path);
 }
 
-/* Returns the diagnosis stored in result.json. If there is none although the run has a violation, as in runs
- * of older versions, computes it. Otherwise returns NULL. */
+/* Returns the diagnosis stored in result.json. If there is none although the run has a violation,
+ * computes it. Otherwise returns NULL. */
 static json_t *find_diagnosis(const struct material *material) {
   json_t *stored = json_object_get(material->result, "story");
   const struct explanation_source source = input_of(material);
@@ -325,32 +326,6 @@ static json_t *find_diagnosis(const struct material *material) {
   if (stored)
     return json_incref(stored);
   return wrong ? explanation_make(&source) : NULL;
-}
-
-static void shift_member(json_t *object, const char *member, int64_t shift_ns) {
-  int64_t shifted_ns;
-  if (json_is_integer(json_object_get(object, member)) &&
-      !__builtin_add_overflow(document_integer(object, member, 0), shift_ns, &shifted_ns))
-    document_set(object, member, shifted_ns);
-}
-
-/* Adjusts the times in a result.json from an older version, which has no member "anomaly". If the first
- * operation preceded the start of the load, those versions measured times from that operation, whereas the
- * page measures them from the start of the load. */
-static void convert_old_clock(struct material *material) {
-  if (!material->history || !material->timeline_known || json_object_get(material->result, "anomaly"))
-    return;
-  const int64_t shift_ns = explanation_zero_ns(material->history, NULL) -
-                           explanation_zero_ns(material->history, &material->timeline);
-  if (material->history->count == 0 || shift_ns >= 0)
-    return;
-  json_t *period = json_object_get(material->result, "calm"), *exceeded;
-  size_t i;
-  shift_member(period, "from_ns", shift_ns);
-  shift_member(period, "to_ns", shift_ns);
-  json_array_foreach(json_object_get(period, "broken"), i, exceeded)
-      shift_member(exceeded, "at_ns", shift_ns);
-  json_object_del(material->result, "story"); /* find_diagnosis() derives it again. */
 }
 
 /* Reads the files of a run. If `history` is NULL, reads the run's history too. */
@@ -363,7 +338,8 @@ static void material_read(struct material *material, const char *run, const stru
     read_operations(material);
   read_counterexample(material);
   read_events(material);
-  convert_old_clock(material);
+  if (material->history && material->timeline_known)
+    upgrade_times(material->result, material->history, &material->timeline);
   material->diagnosis = find_diagnosis(material);
 }
 

@@ -55,7 +55,7 @@ static void read_history(struct analysis *analysis, const char *path) {
     analysis->strength.faults_on_leader = -1;
   analysis->evidence.strength = &analysis->strength;
   const int64_t counting_ns = time_running_ns();
-  if (!analysis->evidence.lacking) { /* The shapes depend on the description. */
+  if (evidence_supports(&analysis->evidence, CHECK_SITUATIONS)) {
     settings_shapes(analysis->evidence.settings, &analysis->traffic.shapes);
     traffic_count(analysis->history, &analysis->timeline, &analysis->traffic);
   }
@@ -89,7 +89,7 @@ static void find_crashes(struct analysis *analysis) {
   if (pattern)
     analysis->evidence.log_errors = log_errors_find(analysis->evidence.run, pattern, &analysis->error);
   /* The pattern may have matched a secret, which is masked by now. */
-  if (json_array_size(analysis->evidence.log_errors) == 0 && !analysis->evidence.lacking)
+  if (json_array_size(analysis->evidence.log_errors) == 0 && !analysis->evidence.unrepeatable)
     json_array_extend(analysis->evidence.log_errors,
                       json_object_get(analysis->evidence.recorded, "log_errors"));
 }
@@ -135,7 +135,7 @@ static void write_schedule(const struct analysis *analysis) {
   json_decref(schedule);
 }
 
-static void store_result(const struct analysis *analysis, const json_t *result, bool compresses) {
+static void store_result(const struct analysis *analysis, json_t *result, bool compresses) {
   const char *run = analysis->evidence.run;
   struct error error = {0};
   if (document_write_in(run, "result.json", result, &error) != 0) {

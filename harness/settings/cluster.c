@@ -24,6 +24,9 @@ int cluster_settings_system(struct cluster_settings *settings, struct error *err
   struct system_description *found = NULL;
   const int status =
       settings->system || !settings->system_name ? 0 : system_find(settings->system_name, &found, error);
+  if (found && system_hides_folder(settings->system_name))
+    fprintf(stderr, "assay: warning: %s is the shipped system; write ./%s for the folder here\n",
+            settings->system_name, settings->system_name);
   if (!settings->system)
     settings->system = found ? found : system_own();
   const struct system_description *system = settings->system;

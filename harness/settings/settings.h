@@ -162,6 +162,8 @@ struct consistency settings_level_of(const struct settings *settings, const char
 
 /* The member of test.json that names the variables whose values are masked. An older run lacks it. */
 #define MASKED_VARIABLES "masked_variables"
+/* Returns true if the run with this test.json, which may be NULL, has masked the secrets in its files. */
+bool settings_say_masked(const json_t *test);
 
 /* Returns all settings as JSON, for test.json. */
 json_t *settings_to_json(const struct settings *settings);

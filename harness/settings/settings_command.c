@@ -140,6 +140,11 @@ static json_t *value_json(const struct flag *flag) {
 /* Derives the JSON member name from a flag: "--request-timeout" becomes request_timeout_ns, and "--host"
  * becomes hosts. */
 static void name_member(const struct flag *flag, char name[64]) {
+  /* Results and parameters call the availability bounds "calm". */
+  static const char *const stems[][2] = {{"availability", "calm"},
+                                         {"availability-response", "calm_answer"},
+                                         {"availability-transfer", "calm_hand_over"},
+                                         {"availability-errors", "calm_errors"}};
   const bool many = flag->kind == FLAG_LIST && strcmp(flag->name, "fault-every") != 0 &&
                     strcmp(flag->name, "old") != 0 && strcmp(flag->name, "leave-out") != 0 &&
                     strcmp(flag->name, "require") != 0 && strcmp(flag->name, "allow") != 0;
@@ -148,8 +153,11 @@ static void name_member(const struct flag *flag, char name[64]) {
     suffix = "_ns";
   else if (many)
     suffix = "s";
-  /* A renamed flag keeps its old member name, because the names in test.json are a released interface. */
-  snprintf(name, 64, "%s%s", flag->old_name ? flag->old_name : flag->name, suffix);
+  const char *stem = flag->name;
+  for (size_t i = 0; i < ARRAY_SIZE(stems); i++)
+    if (strcmp(flag->name, stems[i][0]) == 0)
+      stem = stems[i][1];
+  snprintf(name, 64, "%s%s", stem, suffix);
   for (char *dash; (dash = strchr(name, '-'));)
     *dash = '_';
 }
@@ -202,6 +210,10 @@ json_t *settings_to_json(const struct settings *settings) {
   return object;
 }
 
+bool settings_say_masked(const json_t *test) {
+  return json_object_size(test) > 0 && !document_boolean(test, "unmasked", false);
+}
+
 /* Returns false if the value has another type than the flag. */
 static bool assign_json(const struct flag *flag, const json_t *value) {
   switch (flag->kind) {
@@ -227,7 +239,6 @@ static bool assign_json(const struct flag *flag, const json_t *value) {
 int settings_from_json(const json_t *test, struct settings *settings, struct error *error) {
   struct cluster_settings *cluster = &settings->cluster;
   struct flag flags[SETTINGS_FLAGS_MAX];
-  settings->availability_name = "off"; /* The first release had no bounds. */
   for (size_t i = 0, count = settings_flags(settings, flags); i < count; i++) {
     char name[64];
     name_member(&flags[i], name);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/containers/words.h"
+#include "base/formats/formats.h"
 #include "harness/common/document.h"
 
 #define MARK_FILE ".origin"
@@ -93,7 +94,7 @@ static bool compute_mark(const char *directory, const char *run, const json_t *p
   return computed;
 }
 
-int origin_write_parameters(const char *run, const json_t *parameters, struct error *error) {
+int origin_write_parameters(const char *run, json_t *parameters, struct error *error) {
   int status = document_write_in(run, "test.json", parameters, error);
   unsigned char mark[SHA256_DIGEST_LENGTH];
   struct words directories = key_directories();
@@ -113,7 +114,7 @@ int origin_write_parameters(const char *run, const json_t *parameters, struct er
   return status;
 }
 
-bool origin_is_local(const char *run, const json_t *parameters) {
+static bool is_marked(const char *run, const json_t *parameters) {
   unsigned char mark[SHA256_DIGEST_LENGTH];
   char *path = path_join(run, MARK_FILE);
   struct bytes stored = {0};
@@ -128,4 +129,16 @@ bool origin_is_local(const char *run, const json_t *parameters) {
   bytes_free(&stored);
   free(path);
   return matches;
+}
+
+/* The mark covers the file as it was written, whereas `parameters` were upgraded as they loaded. */
+bool origin_is_local(const char *run, const json_t *parameters) {
+  char *path = path_join(run, "test.json");
+  json_t *written = document_read(path, NULL);
+  const bool is_local = is_marked(run, written) &&
+                        stored_upgrade(STORED_PARAMETERS, path, written, NULL) == 0 &&
+                        json_equal(written, parameters);
+  json_decref(written);
+  free(path);
+  return is_local;
 }

@@ -12,7 +12,7 @@
 
 /* Writes test.json and the mark into the new run at the real path `run`. Creates the key on first use. If no
  * key can be stored, the run gets no mark, which is not an error. */
-int origin_write_parameters(const char *run, const json_t *parameters, struct error *error);
+int origin_write_parameters(const char *run, json_t *parameters, struct error *error);
 
 /* Returns true if the run at the real path `run` has the mark that belongs to `parameters`. */
 bool origin_is_local(const char *run, const json_t *parameters);

@@ -191,8 +191,7 @@ const char *store_run_damage(const struct store_run *run) {
   return run->has_result && !result_has_verdict(run->result) ? "result.json" : NULL;
 }
 
-/* Earlier releases gave an interrupted run the verdict of its partial history, so "interrupted" is checked
- * here. */
+/* An interruption outweighs a pass or a doubt about the partial history, but not a violation. */
 const char *store_run_state(const struct store_run *run) {
   if (store_run_damage(run))
     return "damaged";

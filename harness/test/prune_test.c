@@ -62,7 +62,7 @@ Test(prune, keeps_the_newest_runs) {
   expect_left("a/20260101T000000Z b/20260102T000000Z a/20260103T000000Z a/20260103T000000Z-2 ");
   cr_expect_eq(prune("--keep=1", "--name=a", NULL), 0);
   expect_left("b/20260102T000000Z a/20260103T000000Z-2 ");
-  cr_expect_eq(prune("--keep=0", "--valid", NULL), 0);
+  cr_expect_eq(prune("--keep=0", "--verdict=valid", NULL), 0);
   expect_left("b/20260102T000000Z ");
 }
 
@@ -74,11 +74,11 @@ Test(prune, removes_only_older_runs) {
   free(run(young, "valid"));
   char left[sizeof young + 1];
   snprintf(left, sizeof left, "%s ", young);
-  cr_expect_eq(prune("--older-than=1d", NULL, NULL), 0);
+  cr_expect_eq(prune("--older=1d", NULL, NULL), 0);
   expect_left(left);
-  cr_expect_eq(prune("--older-than=30m", "--keep=1", NULL), 0);
+  cr_expect_eq(prune("--older=30m", "--keep=1", NULL), 0);
   expect_left(left);
-  cr_expect_eq(prune("--older-than=30m", NULL, NULL), 0);
+  cr_expect_eq(prune("--older=30m", NULL, NULL), 0);
   expect_left("");
 }
 
@@ -94,7 +94,7 @@ Test(prune, removes_only_the_given_verdicts) {
     cr_expect_eq(prune(wrong[i], "--keep=0", NULL), EXIT_USAGE, "%s", wrong[i]);
   cr_expect_eq(prune("--verdict=valid,unfinished", "--keep=1", "--older=1s"), 0);
   expect_left("a/20260102T000000Z a/20260103T000000Z a/20260105T000000Z a/20260106T000000Z ");
-  cr_expect_eq(prune("--verdict=vacuous", "--verdict=unknown", "--valid"), 0);
+  cr_expect_eq(prune("--verdict=vacuous", "--verdict=unknown", "--verdict=valid"), 0);
   expect_left("a/20260102T000000Z ");
 }
 
@@ -127,7 +127,7 @@ Test(prune, an_age_needs_its_unit) {
     cr_expect_eq(prune(wrong[i], "--keep=0", NULL), EXIT_USAGE, "%s", wrong[i]);
   cr_expect_eq(prune("--older=36500d", NULL, NULL), 0);
   expect_left("a/20260101T000000Z ");
-  cr_expect_eq(prune("--older-than=30", NULL, NULL), 0, "the released flag still accepts a bare number");
+  cr_expect_eq(prune("--older=30s", NULL, NULL), 0);
   expect_left("");
 }
 
@@ -188,7 +188,7 @@ Test(prune, latest_points_to_a_run_or_is_removed) {
   char *found = NULL, *old = run("a/20260101T000000Z", "invalid"), *link = scratch_path("latest");
   free(run("a/20260102T000000Z", "valid"));
   cr_assert_eq(symlink("a/20260102T000000Z", link), 0);
-  cr_expect_eq(prune("--valid", NULL, NULL), 0);
+  cr_expect_eq(prune("--verdict=valid", NULL, NULL), 0);
   cr_assert_eq(store_run_find(scratch, "latest", &found, NULL), 0);
   cr_expect_not_null(strstr(found, "20260101T000000Z"));
   cr_expect_eq(prune("--keep=0", NULL, NULL), 0);

@@ -163,7 +163,7 @@ Test(settings, availability_bounds_are_required_by_default_only_where_they_are_k
     enum availability_mode mode;
   } cases[] = {
       {"run --provider host --master /bin/true", AVAILABILITY_REQUIRE},
-      {"run --provider host --master /bin/true --calm off", AVAILABILITY_OFF},
+      {"run --provider host --master /bin/true --availability off", AVAILABILITY_OFF},
       {"run --provider host --master /bin/true --tls", AVAILABILITY_REPORT},
       {"run --provider host --master /bin/true --clients 65", AVAILABILITY_REPORT},
       {"run --provider host --master /bin/true --request-timeout 1s", AVAILABILITY_REPORT},

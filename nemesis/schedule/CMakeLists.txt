@@ -3,7 +3,7 @@ add_library(assay-faults STATIC
   command.c names.c roles.c mix.c pace.c planner.c script.c script_json.c script/aim.c script/check.c effect.c failover.c follow_up.c overtime.c schedule.c
   crash/faults.c crash/place.c
   episodes/schedule.c episodes/single.c episodes/combined.c episodes/steps.c episodes/members.c episodes/shared.c)
-target_link_libraries(assay-faults PUBLIC assay-base PkgConfig::jansson PRIVATE m)
+target_link_libraries(assay-faults PUBLIC assay-base assay-formats PkgConfig::jansson PRIVATE m)
 foreach(name aim failover follow_up overtime planner roles script swarm)
   assay_test(faults-${name} test/${name}_test.c LINK assay-faults)
 endforeach()

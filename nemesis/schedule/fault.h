@@ -342,8 +342,7 @@ extern struct fault_table command_faults;
  * the same cases as fault_list_check(). */
 int catalogue_select(const char *list, const struct fault **faults, size_t *count, struct error *error);
 
-/* Returns the fault with exactly that name, or NULL. fault_named() also accepts kind names and former
- * names. */
+/* Returns the fault with exactly that name, or NULL. fault_named() also accepts kind names. */
 const struct fault *catalogue_find(const char *name);
 
 #endif

@@ -5,57 +5,46 @@
 
 #include "nemesis/schedule/script.h"
 
-/* `former` is the kind's name in version 0.1.0 (commit 6991645), which that version's plans and totals use.
- * It is NULL if the name has not changed. */
 static const struct {
-  const char *name, *family, *former;
+  const char *name, *family;
 } names[FAULT_KINDS_MODELLED] = {
-    [FAULT_PARTITION] = {"partition", "network", NULL},
-    [FAULT_PARTITION_ONE_WAY] = {"partition-one-way", "network", "one-way"},
-    [FAULT_PARTITION_BRIDGE] = {"partition-bridge", "network", "bridge"},
-    [FAULT_LINK_DELAY] = {"link-delay", "network", "clog"},
-    [FAULT_LINK_MESS] = {"link-mess", "network", "storm"},
-    [FAULT_PARTITION_CLIENTS] = {"partition-clients", "network", "cut-clients"},
-    [FAULT_POWER_LOSS] = {"disk-power-loss", "process", "crash"},
-    [FAULT_KILL] = {"kill", "process", NULL},
-    [FAULT_PAUSE] = {"pause", "process", NULL},
-    [FAULT_PARTITION_STALLED] = {"partition-stalled", "process", "stalled-partition"},
-    [FAULT_STOP] = {"stop", "process", "restart"},
-    [FAULT_WIPE] = {"membership-wipe", "process", "wipe"},
-    [FAULT_DISK_FULL] = {"disk-full", "disk", "full-disk"},
-    [FAULT_DISK_SLOW] = {"disk-slow", "disk", "slow-disk"},
-    [FAULT_DISK_ERROR_SYNC] = {"disk-error-sync", "disk", "sync-error"},
-    [FAULT_DISK_HANG_READS] = {"disk-hang-reads", "disk", NULL},
-    [FAULT_DISK_ROT] = {"disk-rot", "disk", "rot"},
-    [FAULT_CLOCK_JUMP] = {"clock-jump", "clock", NULL},
-    [FAULT_CLOCK_DRIFT] = {"clock-drift", "clock", NULL},
-    [FAULT_MEMBERSHIP_ADD] = {"membership-add", "membership", "add"},
-    [FAULT_MEMBERSHIP_PROMOTE] = {"membership-promote", "membership", "promote"},
-    [FAULT_MEMBERSHIP_DEMOTE] = {"membership-demote", "membership", "demote"},
-    [FAULT_MEMBERSHIP_REMOVE] = {"membership-remove", "membership", "remove"},
-    [FAULT_MEMBERSHIP_TRANSFER] = {"membership-transfer", "membership", "transfer"},
-    [FAULT_STORE_SLOW] = {"store-slow", "store", NULL},
-    [FAULT_STORE_HANG] = {"store-hang", "store", NULL},
-    [FAULT_STORE_ERROR] = {"store-error", "store", NULL},
-    [FAULT_STORE_FULL] = {"store-full", "store", NULL},
-    [FAULT_STORE_LATE] = {"store-late", "store", NULL},
-    [FAULT_ZOOKEEPER_CUT] = {"zookeeper-cut", "zookeeper", NULL},
-    [FAULT_ZOOKEEPER_KILL] = {"zookeeper-kill", "zookeeper", NULL},
-    [FAULT_ZOOKEEPER_PAUSE] = {"zookeeper-pause", "zookeeper", NULL},
+    [FAULT_PARTITION] = {"partition", "network"},
+    [FAULT_PARTITION_ONE_WAY] = {"partition-one-way", "network"},
+    [FAULT_PARTITION_BRIDGE] = {"partition-bridge", "network"},
+    [FAULT_LINK_DELAY] = {"link-delay", "network"},
+    [FAULT_LINK_MESS] = {"link-mess", "network"},
+    [FAULT_PARTITION_CLIENTS] = {"partition-clients", "network"},
+    [FAULT_POWER_LOSS] = {"disk-power-loss", "process"},
+    [FAULT_KILL] = {"kill", "process"},
+    [FAULT_PAUSE] = {"pause", "process"},
+    [FAULT_PARTITION_STALLED] = {"partition-stalled", "process"},
+    [FAULT_STOP] = {"stop", "process"},
+    [FAULT_WIPE] = {"membership-wipe", "process"},
+    [FAULT_DISK_FULL] = {"disk-full", "disk"},
+    [FAULT_DISK_SLOW] = {"disk-slow", "disk"},
+    [FAULT_DISK_ERROR_SYNC] = {"disk-error-sync", "disk"},
+    [FAULT_DISK_HANG_READS] = {"disk-hang-reads", "disk"},
+    [FAULT_DISK_ROT] = {"disk-rot", "disk"},
+    [FAULT_CLOCK_JUMP] = {"clock-jump", "clock"},
+    [FAULT_CLOCK_DRIFT] = {"clock-drift", "clock"},
+    [FAULT_MEMBERSHIP_ADD] = {"membership-add", "membership"},
+    [FAULT_MEMBERSHIP_PROMOTE] = {"membership-promote", "membership"},
+    [FAULT_MEMBERSHIP_DEMOTE] = {"membership-demote", "membership"},
+    [FAULT_MEMBERSHIP_REMOVE] = {"membership-remove", "membership"},
+    [FAULT_MEMBERSHIP_TRANSFER] = {"membership-transfer", "membership"},
+    [FAULT_STORE_SLOW] = {"store-slow", "store"},
+    [FAULT_STORE_HANG] = {"store-hang", "store"},
+    [FAULT_STORE_ERROR] = {"store-error", "store"},
+    [FAULT_STORE_FULL] = {"store-full", "store"},
+    [FAULT_STORE_LATE] = {"store-late", "store"},
+    [FAULT_ZOOKEEPER_CUT] = {"zookeeper-cut", "zookeeper"},
+    [FAULT_ZOOKEEPER_KILL] = {"zookeeper-kill", "zookeeper"},
+    [FAULT_ZOOKEEPER_PAUSE] = {"zookeeper-pause", "zookeeper"},
 };
 
 const char *fault_kind_name(enum fault_kind kind) {
   assert(kind < FAULT_KINDS_MODELLED);
   return names[kind].name;
-}
-
-const char *fault_kind_former_name(enum fault_kind kind) {
-  assert(kind < FAULT_KINDS_MODELLED);
-  return names[kind].former ? names[kind].former : names[kind].name;
-}
-
-static bool has_name(enum fault_kind kind, const char *word) {
-  return strcmp(names[kind].name, word) == 0 || strcmp(fault_kind_former_name(kind), word) == 0;
 }
 
 enum fault_kind fault_kind_modelled(enum fault_kind kind) {
@@ -67,7 +56,7 @@ enum fault_kind fault_kind_modelled(enum fault_kind kind) {
 unsigned fault_kinds_named(const char *word) {
   unsigned bits = 0;
   for (int kind = 0; kind < FAULT_KINDS_MODELLED; kind++)
-    if (strcmp(names[kind].family, word) == 0 || has_name((enum fault_kind)kind, word))
+    if (strcmp(names[kind].family, word) == 0 || strcmp(names[kind].name, word) == 0)
       bits |= 1u << kind;
   return bits;
 }
@@ -125,20 +114,12 @@ static const char *ending_of(enum whom whom) {
   }
 }
 
-static const struct fault *find(const char *base, enum whom whom, double strength) {
+const struct fault *fault_named(const char *name, enum whom whom, double strength) {
   const char *const endings[] = {
       "",    ending_of(whom), strength < 0 ? "back" : "forward", strength < 0 ? "slow" : "fast",
       "one", "primary"};
   const struct fault *fault = NULL;
   for (size_t i = 0; i < ARRAY_SIZE(endings) && !fault; i++)
-    fault = find_with(base, endings[i]);
-  return fault;
-}
-
-const struct fault *fault_named(const char *name, enum whom whom, double strength) {
-  const struct fault *fault = find(name, whom, strength);
-  for (int kind = 0; kind < FAULT_KINDS_MODELLED && !fault; kind++)
-    if (has_name((enum fault_kind)kind, name))
-      fault = find(names[kind].name, whom, strength);
+    fault = find_with(name, endings[i]);
   return fault;
 }

@@ -217,14 +217,11 @@ double aim_strength(const struct aim *aim);
 
 /* Returns the name of a kind that the simulator supports, such as "partition" or "disk-full". */
 const char *fault_kind_name(enum fault_kind kind);
-/* Returns the kind's name in version 0.1.0, such as "one-way". A simulation's totals use it as the JSON
- * member name. */
-const char *fault_kind_former_name(enum fault_kind kind);
 /* Returns the simulator's equivalent of a kind; for example, an exhausted quota becomes a full disk. Returns
  * FAULT_KINDS_MODELLED if there is none. */
 enum fault_kind fault_kind_modelled(enum fault_kind kind);
-/* Returns the bit set (1 << kind) of the kinds that match `word`, which is a simulator family, a name or a
- * former name. Returns 0 for an unknown word. */
+/* Returns the bit set (1 << kind) of the kinds that match `word`, which is a simulator family or a name.
+ * Returns 0 for an unknown word. */
 unsigned fault_kinds_named(const char *word);
 /* Bit sets of all kinds that the simulator supports, and of those that need a journal in shared files. */
 #define FAULT_KINDS_ALL (UINT32_MAX >> (32 - FAULT_KINDS_MODELLED))

@@ -7,10 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/formats/formats.h"
 #include "nemesis/schedule/script/check.h"
 
-#define FORMAT 1
-#define PLAN_FORMAT 2
 #define DAY_NS (86400 * NS_PER_S)
 
 /* The current position in the file, for error messages. */
@@ -157,39 +156,6 @@ static int read_targets(const struct script_place *place, const json_t *value, s
       json_string_value(value));
 }
 
-/* -- Members of the old plan format ---------------------------------------------------------------------- */
-
-/* Reads "target". The value "node" refers to the zero-based index in the "node" member. Other values are as
- * in "targets", except that "follower" means any follower. */
-static int read_target(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
-  const char *word = json_is_string(value) ? json_string_value(value) : "";
-  if (strcmp(word, "node") == 0) {
-    entry->whom = WHOM_LISTED;
-    return 0;
-  }
-  const int status = read_targets(place, value, entry);
-  if (status == 0 && entry->whom == WHOM_FIRST_FOLLOWER)
-    entry->whom = WHOM_FOLLOWER;
-  return status;
-}
-
-static int read_node_index(const struct script_place *place, const json_t *value,
-                           struct planned_fault *entry) {
-  const json_int_t node = json_integer_value(value);
-  if (!json_is_integer(value) || node < 0 || node >= (json_int_t)place->nodes)
-    return parse_error(place, "node is out of range: the %zu nodes are numbered from 0", place->nodes);
-  entry->targets[node] = true;
-  return 0;
-}
-
-static int read_at_election(const struct script_place *place, const json_t *value,
-                            struct planned_fault *entry) {
-  if (!json_is_boolean(value))
-    return parse_error(place, "at_election must be true or false");
-  entry->on.set = entry->on.next = json_is_true(value);
-  return 0;
-}
-
 /* -- Other members --------------------------------------------------------------------------------------- */
 
 /* Reads "grudge" or "links". For each node, "grudge" lists the nodes whose packets it drops, and "links"
@@ -293,7 +259,6 @@ static int read_member(const struct script_place *place, const char *member, con
     int (*read)(const struct script_place *place, const json_t *value, struct planned_fault *entry);
   } members[] = {{"targets", read_targets}, {"numbers", read_numbers},   {"primary", read_primary},
                  {"draw", read_draw},       {"optional", read_optional}, {"strength", read_strength},
-                 {"target", read_target},   {"node", read_node_index},   {"at_election", read_at_election},
                  {"role", read_role},       {"place", read_moment},      {FIRST_PLACE, read_first}};
   const struct {
     const char *member;
@@ -442,13 +407,18 @@ int script_read(const char *text, size_t size, const char *name, size_t *nodes, 
   json_t *root = json_loadb(text + mark, size - mark, JSON_REJECT_DUPLICATES, &where);
   if (!root)
     return parse_error(&place, "line %d, column %d: %.200s", where.line, where.column, where.text);
+  if (stored_upgrade(json_object_get(root, "plan") ? STORED_PLAN : STORED_SCHEDULE, name, root, error) != 0) {
+    json_decref(root);
+    return ERR_BAD_INPUT;
+  }
   const json_t *faults = json_object_get(root, "faults");
   const json_int_t of = json_integer_value(json_object_get(root, "nodes")),
                    plan = json_integer_value(json_object_get(root, "plan"));
   int status = 0;
-  if ((json_integer_value(json_object_get(root, "schedule")) != FORMAT && (plan < 1 || plan > PLAN_FORMAT)) ||
+  if ((json_integer_value(json_object_get(root, "schedule")) != stored_number(STORED_SCHEDULE) && plan < 1) ||
       !json_is_array(faults))
-    status = parse_error(&place, "not a schedule: expected {\"schedule\": %d, \"faults\": […]}", FORMAT);
+    status = parse_error(&place, "not a schedule: expected {\"schedule\": %d, \"faults\": […]}",
+                         stored_number(STORED_SCHEDULE));
   else if (plan == 0 && check_root(&place, root) != 0)
     status = ERR_BAD_INPUT;
   else if (*nodes == 0)
@@ -459,7 +429,7 @@ int script_read(const char *text, size_t size, const char *name, size_t *nodes, 
   const size_t before = script->count;
   if (status == 0)
     status = read_entries(faults, name, *nodes, plan != 0, script, error);
-  /* The recording of an earlier release may contain faults without effect. The nemesis skips them. */
+  /* A recording must replay even if one of its faults had no effect. The nemesis skips that fault. */
   if (status == 0 && plan == 0 && !json_object_get(root, "_recorded") && script->count > before)
     status = check_effects(script->entries + before, script->count - before,
                            (struct script_place){name, 0, *nodes, error});

@@ -17,10 +17,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/formats/formats.h"
 #include "simulator/plan/plan.h"
 #include "workloads/workloads.h"
-
-#define FORMAT 2 /* format 1 had its own syntax for faults, which is still accepted */
 
 /* ---- Writing ---- */
 
@@ -98,7 +97,7 @@ static json_t *write_omitted(const struct plan *plan) {
 
 int plan_encode(const struct plan *plan, struct bytes *text, struct error *error) {
   json_t *object = json_object();
-  json_object_set_new(object, "plan", json_integer(FORMAT));
+  json_object_set_new(object, "plan", json_integer(stored_number(STORED_PLAN)));
   json_object_set_new(object, "seed", whole_number(plan->seed));
   write_members(object, plan, plan_parameters, plan_parameter_count);
   json_object_set_new(object, "workload", json_string(plan->workload));
@@ -295,9 +294,10 @@ static void read_omitted(struct plan_reader *reader, json_t *plan_object, struct
 }
 
 static void read_plan(struct plan_reader *reader, json_t *object, struct plan *plan) {
-  const uint64_t format = take_whole_number(reader, object, "plan");
-  if (format < 1 || format > FORMAT)
-    reject(reader, "plan", "it must be 1 or %d, the formats that this program reads", FORMAT);
+  if (stored_upgrade(STORED_PLAN, reader->path, object, reader->error) != 0)
+    reader->status = ERR_BAD_INPUT;
+  if (take_whole_number(reader, object, "plan") == 0)
+    reject(reader, "plan", "it must be the number of the format, such as %d", stored_number(STORED_PLAN));
   plan->seed = take_whole_number(reader, object, "seed");
   take_members(reader, object, plan, plan_parameters, plan_parameter_count);
   if (plan->members == 0)

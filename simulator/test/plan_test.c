@@ -254,8 +254,11 @@ Test(plan, a_shared_journal_adds_faults_and_changes_none) {
 }
 
 Test(plan, options_restrict_the_generated_plan) {
-  const struct plan_options options = {
-      .nodes = 5, .duration_ns = 7 * NS_PER_S, .workload = "moves", .reads = "any", .faults = "crash,disk"};
+  const struct plan_options options = {.nodes = 5,
+                                       .duration_ns = 7 * NS_PER_S,
+                                       .workload = "moves",
+                                       .reads = "any",
+                                       .faults = "disk-power-loss,disk"};
   for (uint64_t seed = 0; seed < 300; seed++) {
     struct plan plan;
     cr_assert(plan_draw(seed, &options, &plan, NULL) == 0);
@@ -302,7 +305,7 @@ static int read_text(const char *text, struct error *error) {
 /* Returns the JSON text of a plan with `old` replaced by `new`. */
 static char *changed(const char *old, const char *new) {
   struct plan plan = {0};
-  const struct plan_options options = {.nodes = 3, .faults = "partition,slow-disk"};
+  const struct plan_options options = {.nodes = 3, .faults = "partition,disk-slow"};
   cr_assert(plan_draw(3, &options, &plan, NULL) == 0);
   plan.limits = (struct master_limits){0};
   plan.environment = environment_default();
@@ -334,7 +337,7 @@ Test(plan, errors_name_the_invalid_member) {
   static const struct {
     const char *old, *new, *named;
   } cases[] = {
-      {"\"plan\": 2", "\"plan\": 3", "plan: "},
+      {"\"plan\": 2", "\"plan\": 3", "newer format"},
       {"\"nodes\": 3", "\"nodes\": 4", "nodes: "},
       {"\"nodes\": 3", "\"nodes\": \"3\"", "nodes: "},
       {"\"clients\": ", "\"clients\": 99", "clients: "},
@@ -399,25 +402,13 @@ Test(plan, a_damaged_plan_does_no_harm) {
   free(text);
 }
 
-Test(plan, the_fault_names_of_version_0_1_0_are_accepted) {
-  static const struct {
-    const char *former;
-    enum fault_kind kind;
-  } cases[] = {{"one-way", FAULT_PARTITION_ONE_WAY}, {"clog", FAULT_LINK_DELAY},
-               {"storm", FAULT_LINK_MESS},           {"cut-clients", FAULT_PARTITION_CLIENTS},
-               {"crash", FAULT_POWER_LOSS},          {"wipe", FAULT_WIPE}};
-  for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-    cr_expect_str_eq(fault_kind_former_name(cases[i].kind), cases[i].former);
-  cr_assert_eq(fault_kinds_named("two-way"), 0);
-  cr_assert_eq(fault_kinds_named("kill"), 1u << fault_kind_modelled(FAULT_KILL));
+Test(plan, each_kind_of_fault_has_one_name) {
+  cr_assert_eq(fault_kinds_named("clog"), 0);
   for (int i = 0; i < FAULT_KINDS_MODELLED; i++) {
-    const char *const names[] = {fault_kind_name((enum fault_kind)i),
-                                 fault_kind_former_name((enum fault_kind)i)};
-    for (size_t k = 0; k < ARRAY_SIZE(names); k++) {
-      cr_expect_eq(fault_kinds_named(names[k]), 1u << i, "%s", names[k]);
-      const struct fault *fault = fault_named(names[k], WHOM_PRIMARY, 0);
-      cr_expect(fault && (int)fault->kind == i, "%s", names[k]);
-    }
+    const char *name = fault_kind_name((enum fault_kind)i);
+    cr_expect_eq(fault_kinds_named(name), 1u << i, "%s", name);
+    const struct fault *fault = fault_named(name, WHOM_PRIMARY, 0);
+    cr_expect(fault && (int)fault->kind == i, "%s", name);
   }
 }
 

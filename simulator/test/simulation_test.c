@@ -223,7 +223,7 @@ Test(simulation, storage_leaks_are_detected) {
 
 Test(simulation, a_confirmation_without_a_quorum_shows_in_the_history) {
   const struct simulation_options options = {.journal = lying_journal_new, .check = true, .minimise = true};
-  const struct plan_options drawn = {.faults = "partition,pause,stalled-partition"};
+  const struct plan_options drawn = {.faults = "partition,pause,partition-stalled"};
   size_t found = 0;
   lying_journal_lie(LIE_CONFIRMS);
   for (uint64_t seed = 1; seed <= 3000 && found == 0; seed++) {

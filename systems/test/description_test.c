@@ -272,20 +272,20 @@ Test(description, a_folder_without_a_description_is_not_found) {
   cr_assert_eq(system_find("no-such-system", &system, &error), ERR_NOT_FOUND);
 }
 
-Test(description, a_newly_shipped_system_does_not_hide_a_folder) {
+Test(description, a_name_means_the_shipped_system_and_a_path_means_a_folder) {
   static const char text[] = "start mine\nclient b\n";
   const struct {
     const char *name;
     bool folder_wins;
-  } cases[] = {{"minio", true}, {"seaweedfs", true}, {"ratis", true}, {"etcd", false}};
+  } cases[] = {{"minio", false}, {"etcd", false}, {"./kafka", true}, {"ratis/", true}, {"unshipped", true}};
   cr_assert_eq(chdir(folder), 0);
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct system_description *system;
     char *path = path_join(cases[i].name, "system");
     cr_assert_eq(directory_make(cases[i].name, NULL), 0);
-    cr_assert_eq(system_find(cases[i].name, &system, NULL), 0);
-    system_free(system);
+    cr_assert_not(system_hides_folder(cases[i].name));
     cr_assert_eq(file_replace(path, text, strlen(text), NULL), 0);
+    cr_assert_eq(system_hides_folder(cases[i].name), !cases[i].folder_wins);
     cr_assert_eq(system_find(cases[i].name, &system, NULL), 0);
     cr_assert_eq(strcmp(system->start, "mine") == 0, cases[i].folder_wins, "%s", cases[i].name);
     system_free(system);
@@ -301,6 +301,7 @@ Test(description, an_operators_commands_are_checked) {
       {"action a x\naction a y", ":4: duplicate action a"},
       {"action a x\nundo a y\nundo a z", ":5: duplicate undo a"},
       {"action a x\n  undo a y", ":4: "},
+      {"action a x\nundo a y\naction b x\n  undo b y", ":6: this indented line may be the key undo"},
       {"join j\nadd-member x", ":4: add-member and remove-member belong together"},
       {"join j\nremove-member x", ":4: add-member and remove-member belong together"},
       {"add-member x\nremove-member y", ":3: add-member needs join"}};
@@ -314,7 +315,7 @@ Test(description, an_operators_commands_are_checked) {
   }
   cr_assert_eq(
       read_text(
-          "start a\n  action b\nclient c\ntime-scale 2\naction one = x\n  --y\naction two z\nundo one u\n",
+          "start a \\\n  action b\nclient c\ntime-scale 2\naction one = x\n  --y\naction two z\nundo one u\n",
           &system, &error),
       0, "%s", error.message);
   cr_expect_str_eq(system->start, "a action b");

@@ -278,11 +278,12 @@ Test(habits, values_that_cannot_work_are_refused) {
     expect(lines[i], "/system:1: ");
 }
 
-/* The releases had no such key, so their descriptions may continue a command with the word. */
 Test(habits, version_is_a_key_unless_it_continues_a_value) {
-  static const char *const cases[][2] = {{"start db\nversion db -V\nclient c", "<db -V>"},
-                                         {"start db set\n  version two\nclient c", "<db set version two>"},
-                                         {"start db set \\\nversion two\nclient c", "<db set version two>"}};
+  static const char *const cases[][2] = {
+      {"start db\nversion db -V\nclient c", "<db -V>"},
+      {"start db set\n  version two\nclient c", "may be the key version"},
+      {"start db set \\\nversion two\nclient c", "indent the line that continues it"},
+      {"start db set \\\n  version two\nclient c", "<db set version two>"}};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     char *values = load(cases[i][0]);
     cr_expect(strstr(values, cases[i][1]), "%s", values);

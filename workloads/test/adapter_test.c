@@ -226,8 +226,8 @@ Test(adapter, a_response_may_name_the_node_that_answered) {
   static const struct {
     const char *json;
     uint64_t node;
-  } cases[] = {{"\"n2\"", 2}, {"null", 0}, {"\"127.0.0.2:2\"", 2}, {"\"n1\"", 1}, {"\"n3\"", 0},
-               {"\"\"", 0},   {"2", 0},    {"{\"id\":2}", 0}};
+  } cases[] = {{"\"n2\"", 2}, {"null", 0},   {"\"127.0.0.2:2\"", 2},
+               {"\"n1\"", 1}, {"\"n3\"", 0}, {"\"db:7000\"", 0}};
   struct asked asked;
   begin(&asked, "sed -u 's/\"value\"/\"type\":\"ok\",\"node\"/'", 1, 1);
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -247,6 +247,9 @@ Test(adapter, an_invalid_response_gives_an_unknown_outcome_and_is_reported_once)
   } cases[] = {
       {"while read -r l; do echo hello; done", "answered hello, but a response must be a JSON object", false},
       {"while read -r l; do echo '{\"type\":\"great\"}'; done", "\"type\" must be \"ok\"", false},
+      {"while read -r l; do echo '{\"type\":\"ok\",\"node\":2}'; done", "\"node\" must be a name", false},
+      {"while read -r l; do echo '{\"type\":\"ok\",\"node\":\"node2\"}'; done", "\"node\" must be a name",
+       false},
       {"while read -r l; do echo '[]'; done", "a response must be a JSON object", false},
       {"echo '{\"type\":\"ok\"}'; while read -r l; do :; done", "", true},
       {"read -r l; printf '{\"type\":'", "", false}, /* Half a line, then an exit. */

@@ -37,7 +37,6 @@ done
 for tool in acceptance calibrate counters gallery guided mutate scale soak; do
   [ "$tree/ci/$tool" -ef "$tree/ci/tools/$tool" ] || fail "ci/$tool does not lead to ci/tools/$tool"
 done
-expect 0 etcd-reads "$tree/ci/gallery" --list
 for entry in "$tree"/ci/* "$tree"/ci/tools/*; do
   [ "${entry##*/}" = README.md ] || grep -qE "\`${entry##*/}/?\`" "$tree/ci/README.md" || fail "ci/README.md omits ${entry#"$tree/"}"
 done

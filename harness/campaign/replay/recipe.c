@@ -42,8 +42,9 @@ static bool is_shipped_system(const char *name) {
     return false;
   char *systems = system_shipped_directory(), *parent = path_join(systems, is_example ? ".." : "."),
        *directory = path_join(parent, name);
-  const bool shipped =
-      directory_holds(directory, "system") && (!system_is_local(name) || file_is_same(name, directory));
+  /* A path prefers a folder here to an example. */
+  const bool is_hidden = is_example && directory_holds(name, "system") && !file_is_same(name, directory);
+  const bool shipped = directory_holds(directory, "system") && !is_hidden;
   free(directory);
   free(parent);
   free(systems);
@@ -115,15 +116,6 @@ static const struct flag *flag_of_word(const struct flag *flags, size_t count, c
   return strncmp(word, "--", 2) == 0 ? flags_find(flags, count, word + 2) : NULL;
 }
 
-/* Release a25ff351 had three codes that no longer exist. */
-static void add_allowed(struct recipe *recipe, const char *value) {
-  struct words names = words_of_lists((const char *const[]){value, NULL});
-  for (size_t i = 0; i < names.count; i++)
-    if (!has_word(" unconfirmed-faults unconfirmed-failovers malformed-role ", text_of(names.items[i])))
-      words_add_flag(recipe->flags, "--allow", "%s", names.items[i]);
-  words_free(&names);
-}
-
 /* Adds a recorded flag to the replay, and notes it if it needs trust. Omits --store, --places and, unless
  * `keeps_faults` is set, the flags that request faults. `value` is NULL for a boolean flag without a
  * value. */
@@ -134,10 +126,6 @@ static void add_flag(struct recipe *recipe, const struct flag *flag, const char 
   if (strcmp(flag->name, "store") == 0 || strcmp(flag->name, "places") == 0 ||
       (!recipe->request->keeps_faults && is_among(flag->name, fault_flags)))
     return;
-  if (strcmp(flag->name, "allow") == 0) {
-    add_allowed(recipe, value);
-    return;
-  }
   if (flag->kind == FLAG_BOOL) {
     words_add(recipe->flags, "--%s%s%s", flag->name, value ? "=" : "", value ? value : "");
     return;

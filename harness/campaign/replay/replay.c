@@ -30,9 +30,6 @@ static int read_parts(const char *schedule, struct replayed *replayed, struct er
     status = ERR_NOT_FOUND;
   else if (lacks)
     status = error_set(error, ERR_NOT_FOUND, "%s", why.message);
-  else if (!json_is_array(json_object_get(replayed->parameters, "arguments")))
-    status = error_set(error, ERR_BAD_INPUT, "%s was made by an older version and cannot be replayed",
-                       replayed->run);
   else if (!realpath(schedule ? schedule : own, absolute))
     status = error_set_errno(error, ERR_NOT_FOUND, "cannot open %s", schedule ? schedule : own);
   if (status == 0) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/formats/formats.h"
 #include "harness/campaign/search/identity.h"
 #include "harness/campaign/search/internal.h"
 #include "harness/judge/situations/situations.h"
@@ -21,14 +22,15 @@ json_t *search_read_summary(const char *path, struct error *error) {
               shown(cause.text));
   if (!summary)
     return NULL;
-  if (document_integer(summary, "search", SEARCH_FORMAT) != SEARCH_FORMAT)
-    error_set(error, ERR_BAD_INPUT, "%s has a newer format: use the version of Assay that wrote it", path);
-  else if (!json_is_array(json_object_get(summary, "findings")) ||
-           !json_is_array(json_object_get(summary, "faults")))
-    error_set(error, ERR_BAD_INPUT,
-              "%s is not the summary of a search: name a file such as store/search-NAME.json", path);
-  else
+  if (stored_upgrade(STORED_SUMMARY, path, summary, error) != 0) {
+    json_decref(summary);
+    return NULL;
+  }
+  if (json_is_array(json_object_get(summary, "findings")) &&
+      json_is_array(json_object_get(summary, "faults")))
     return summary;
+  error_set(error, ERR_BAD_INPUT,
+            "%s is not the summary of a search: name a file such as store/search-NAME.json", path);
   json_decref(summary);
   return NULL;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/common/document.h"
+#include "harness/judge/verdict/upgrade.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
 
@@ -80,9 +81,7 @@ static bool matches(const struct finding *finding, const struct finding_key *key
            may_share_place(finding, key);
   if (!finding->known || !own || !message)
     return false;
-  return document_integer(finding->document, "finding", 1) == 1
-             ? log_error_had_words(key->result, message, own)
-             : log_message_matches(own, message);
+  return upgrade_finding_matches(finding->document, own, key->result, message);
 }
 
 bool finding_lacks_power_loss(const struct finding *finding, const struct finding_key *key) {

@@ -6,8 +6,6 @@
 #include "harness/campaign/search/strategy.h"
 #include "harness/campaign/series.h"
 
-#define SEARCH_FORMAT 1 /* The member "search" of a summary */
-
 /* The number of runs that are kept of each finding and of each other verdict. */
 #define RUNS_KEPT 3
 

@@ -4,16 +4,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/formats/formats.h"
 #include "harness/campaign/search/findings.h"
 #include "harness/common/document.h"
 #include "harness/store/store.h"
 
-/* Version 1 names a log error by log_words_of(), and version 2 by its message. */
+/* Only a log error needs the second format. */
 json_t *known_document(const struct finding *violation) {
   const struct finding_key *key = &violation->key;
   return json_pack("{s:i, s:o, s:o, s:O*, s:O*, s:s*, s:s, s:s}", "finding",
-                   class_message(key->class.text) ? 2 : 1, "class", document_text(key->class.text), "faults",
-                   kinds_json(key->kinds), "place", json_object_get(key->crash, "place"), "preceding",
+                   class_message(key->class.text) ? stored_number(STORED_FINDING) : 1, "class",
+                   document_text(key->class.text), "faults", kinds_json(key->kinds), "place",
+                   json_object_get(key->crash, "place"), "preceding",
                    json_object_get(key->crash, "preceding"), "failure",
                    *key->failure.text ? key->failure.text : NULL, "note", "", "command",
                    document_string(violation->document, "command", ""));
@@ -33,8 +35,7 @@ static int read_key(const char *path, json_t *document, struct finding_key *key,
         "%s is not a finding (%s): copy the finding.json that a search names (docs/reference/search.md)",
         path, cause.text);
   if (version != 1 && !(version == 2 && class_message(class)))
-    return error_set(error, ERR_BAD_INPUT,
-                     "%s: \"finding\" is not 1, or 2 for a log error: use the version of Assay that wrote it",
+    return error_set(error, ERR_BAD_INPUT, "%s: \"finding\" is not 1, or 2 for a log error: correct it",
                      path);
   if (!class_exists(class) || strlen(class) >= sizeof key->class.text)
     return error_set(error, ERR_BAD_INPUT,
@@ -64,7 +65,8 @@ static int read_key(const char *path, json_t *document, struct finding_key *key,
 
 static int load_file(struct findings *findings, const char *path, struct error *error) {
   struct finding known = {.document = document_read(path, error)};
-  if (!known.document || read_key(path, known.document, &known.key, error) != 0) {
+  if (!known.document || stored_upgrade(STORED_FINDING, path, known.document, error) != 0 ||
+      read_key(path, known.document, &known.key, error) != 0) {
     json_decref(known.document);
     return ERR_BAD_INPUT;
   }

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/formats/formats.h"
 #include "harness/campaign/search/internal.h"
 #include "harness/common/document.h"
 #include "harness/judge/features/features.h"
@@ -386,10 +387,10 @@ static json_t *advice_json(const struct search *search, const json_t *situations
 /* Adds what --continue and `assay merge` need. */
 static void add_state(const struct search *search, json_t *doubt, json_t *summary) {
   json_object_update_new(summary, json_pack("{s:i, s:O*, s:o*, s:o, s:o, s:o, s:I, s:s*}", "search",
-                                            SEARCH_FORMAT, "tested", search->tested, "doubt", doubt,
-                                            "episodes", episodes_json(&search->strategy), "passed_variations",
-                                            passed_variations_json(&search->strategy), "remarks",
-                                            remarks_json(search), "earlier_runs",
+                                            stored_number(STORED_SUMMARY), "tested", search->tested, "doubt",
+                                            doubt, "episodes", episodes_json(&search->strategy),
+                                            "passed_variations", passed_variations_json(&search->strategy),
+                                            "remarks", remarks_json(search), "earlier_runs",
                                             (json_int_t)search->earlier_runs, "guidance", search->guidance));
   if (search->settings->shards > 0)
     json_object_update_new(summary, json_pack("{s:I, s:o}", "shard", (json_int_t)search->settings->shard,

@@ -16,15 +16,12 @@ judge_function judge_client_exits;                /* client_exits.c */
 judge_function judge_cold_locks;                  /* locks.c */
 judge_function judge_disk_limits;                 /* disk_limits.c */
 judge_function judge_volumes;                     /* images.c */
-/* members.c: these use only `evidence->result` and the policy for crashes, so they also convert released
- * results. */
+/* members.c: these use only `evidence->result` and the policy for crashes, so upgrade.c can use them. */
 judge_function judge_final_read, judge_crashes, judge_logs, judge_bounds, judge_features, judge_situations,
     judge_clients;
 
 /* Applies the table of checks. */
 struct judgement judge_run(const struct run_evidence *evidence);
-/* Returns what the members of a released result show. If it `is_invalid`, it names the check `lead`. */
-struct judgement judge_members(const json_t *result, enum check lead, bool is_invalid);
 
 /* These return the class of a result whose history is invalid, or whose system did not recover. */
 struct class_name class_of_history(const json_t *result);

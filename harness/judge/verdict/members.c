@@ -239,15 +239,14 @@ bool judge_crashes(const struct run_evidence *evidence, struct judgement *judgem
          !evidence->settings->cluster.system->external && document_integer(crashes, "count", 1) == 0;
 }
 
-/* Early releases stored only the first line, without messages. */
 bool judge_logs(const struct run_evidence *evidence, struct judgement *judgement) {
   const json_t *nodes = json_object_get(evidence->result, "log_errors"), *node;
   size_t i;
   json_array_foreach(nodes, i, node) {
     const json_t *messages = json_object_get(node, "messages");
-    for (size_t k = 0; k == 0 || k < json_array_size(messages); k++) {
+    for (size_t k = 0; k < json_array_size(messages); k++) {
       const char *message = json_string_value(json_array_get(messages, k)) ?: "";
-      const char *line = log_error_line(node, message) ?: document_string(k == 0 ? node : NULL, "line", NULL);
+      const char *line = log_error_line(node, message);
       const struct class_name class = class_with(usual_classes[CHECK_LOG], message);
       if (!has_class(judgement, class.text))
         add_violation(judgement, class.text, "Log error: %s logged %s\"%s\", which matches log-errors.",

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/formats/formats.h"
 #include "harness/check/checked.h"
 #include "harness/common/document.h"
 #include "harness/judge/errors.h"
@@ -225,20 +226,28 @@ static void add_findings(json_t *result, const struct run_evidence *evidence) {
   json_object_set_new(result, "final_read", counts);
 }
 
+/* The features are decided from the situations. */
+static void add_situations(json_t *result, const struct run_evidence *evidence) {
+  if (!evidence_supports(evidence, CHECK_SITUATIONS)) {
+    json_object_set(result, "situations", json_object_get(evidence->recorded, "situations"));
+    json_object_set(result, "features", json_object_get(evidence->recorded, "features"));
+    return;
+  }
+  json_t *situations = situations_count(evidence);
+  const bool has_ended_early =
+      harness_failure(evidence) || was_interrupted(evidence) || evidence->timeline->not_live;
+  json_object_set_new(result, "situations", situations);
+  json_object_set_new(result, "features", features_decide(evidence, situations, has_ended_early));
+}
+
 json_t *verdict_result(const struct run_evidence *evidence) {
   json_t *result = json_pack("{s:n, s:n, s:s}", "verdict", "sentence", "run", as_utf8(evidence->run));
+  stored_stamp(STORED_RESULT, result);
   add_statistics(result, evidence);
   add_timeline(result, evidence);
   add_check(result, evidence);
   add_findings(result, evidence);
-  json_t *situations = evidence->lacking ? json_incref(json_object_get(evidence->recorded, "situations"))
-                                         : situations_count(evidence);
-  const bool has_ended_early =
-      harness_failure(evidence) || was_interrupted(evidence) || evidence->timeline->not_live;
-  json_object_set_new(result, "situations", situations);
-  json_object_set_new(result, "features",
-                      evidence->lacking ? json_incref(json_object_get(evidence->recorded, "features"))
-                                        : features_decide(evidence, situations, has_ended_early));
+  add_situations(result, evidence);
   json_object_set_new(result, "errors", errors_commonest(evidence->history));
   if (evidence->availability)
     json_object_set(result, "calm", evidence->availability);

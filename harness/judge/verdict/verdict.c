@@ -3,6 +3,7 @@
 #include "harness/judge/verdict/effects.h"
 #include "harness/judge/verdict/internal.h"
 #include "harness/judge/verdict/requested.h"
+#include "harness/judge/verdict/upgrade.h"
 #include "harness/store/logs/message.h"
 
 bool was_interrupted(const struct run_evidence *evidence) {
@@ -133,66 +134,36 @@ static const struct row {
   enum check check;
   judge_function *judge;
   const char *held;
-  judge_function *convert; /* Does the same with only the members of a released result */
 } rows[] = {
     {CHECK_HARNESS, judge_harness},
     {CHECK_COMPLETION, judge_completion},
     {CHECK_HISTORY, judge_history},
     {CHECK_DATA, judge_data},
-    {CHECK_FINAL_READ, judge_final_read, "The final read found no lost or unexpected item.",
-     judge_final_read},
+    {CHECK_FINAL_READ, judge_final_read, "The final read found no lost or unexpected item."},
     {CHECK_FINAL_READ, judge_settling},
-    {CHECK_REPLICAS, judge_replicas, "The replicas are equal.", judge_replicas},
+    {CHECK_REPLICAS, judge_replicas, "The replicas are equal."},
     {CHECK_IDS, judge_ids},
     {CHECK_MEMBERS, judge_membership},
     {CHECK_LEADERS, judge_leaders, "No group had two leaders in one term."},
     {CHECK_LIVENESS, judge_recovery},
-    {CHECK_CRASH, judge_crashes, "No node crashed.", judge_crashes},
+    {CHECK_CRASH, judge_crashes, "No node crashed."},
     {CHECK_LIVENESS, judge_lag, "The system served without faults at the end."},
-    {CHECK_LOG, judge_logs, "No log matches log-errors.", judge_logs},
-    {CHECK_CALM, judge_bounds, "The availability bounds were kept.", judge_bounds},
+    {CHECK_LOG, judge_logs, "No log matches log-errors."},
+    {CHECK_CALM, judge_bounds, "The availability bounds were kept."},
     {CHECK_PROBE, judge_probe, "The probe found no violation."},
-    {CHECK_FEATURE, judge_features, NULL, judge_features},
+    {CHECK_FEATURE, judge_features},
     {CHECK_FEATURE, judge_mounts},
     {CHECK_FEATURE, judge_file_workload},
-    {CHECK_SITUATIONS, judge_coverage, "Every situation was exercised.", judge_situations},
+    {CHECK_SITUATIONS, judge_coverage, "Every situation was exercised."},
     {CHECK_SITUATIONS, judge_volumes},
     {CHECK_SITUATIONS, judge_client_exits},
-    {CHECK_SITUATIONS, judge_clients, NULL, judge_clients},
+    {CHECK_SITUATIONS, judge_clients},
     {CHECK_SITUATIONS, judge_cold_locks},
     {CHECK_HISTORY, judge_warnings},
     {CHECK_HISTORY, judge_codes},
     {CHECK_SITUATIONS, judge_disk_limits},
     {CHECK_HISTORY, judge_pass},
 };
-
-/* Takes over what an older run has recorded for a check whose evidence it lacks. */
-static void add_recorded(const json_t *recorded, struct judgement *judgement) {
-  const char *name = check_names[judgement->check];
-  struct judgement old = result_judgement(recorded);
-  FOR_EACH_ENTRY (entry, &old)
-    if (recorded && entry->check == judgement->check)
-      judgement_copy(judgement, entry);
-  if (recorded)
-    add_caveat(
-        judgement, "not repeated",
-        "The check '%s' was not repeated, because this older run lacks its evidence; what it found then still counts.",
-        name);
-  else
-    add_doubt(judgement, "not repeated",
-              "Unknown: the check '%s' cannot be repeated, because this older run lacks its evidence.", name);
-  judgement_free(&old);
-}
-
-/* An older run has no record of its files' sizes, so a violation may have vanished with a part of them. */
-static void add_vanished(const json_t *recorded, struct judgement *judgement) {
-  judgement->check = CHECK_COMPLETION;
-  if (result_is_invalid(recorded) && !judgement_find(judgement, result_check(recorded), IS_VIOLATED))
-    add_doubt(
-        judgement, "damaged run",
-        "Unknown: this older run failed the check '%s', but its files do not show that; they may be incomplete.",
-        check_names[result_check(recorded)]);
-}
 
 /* A failure of the harness can itself crash a node or cut the final read short. So can missing evidence seem
  * to. Only what the clients saw remains certain, unless a disk was full or has failed, which a correct system
@@ -214,9 +185,9 @@ struct judgement judge_run(const struct run_evidence *evidence) {
   struct judgement judgement = {0};
   for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
     judgement.check = row->check;
-    if (evidence->lacking >> row->check & 1) {
+    if (!evidence_supports(evidence, row->check)) {
       if (row == rows || row[-1].check != row->check)
-        add_recorded(evidence->recorded, &judgement);
+        upgrade_add_recorded(evidence->recorded, &judgement);
     } else if (row->judge(evidence, &judgement) && is_whole &&
                !judgement_find(&judgement, row->check, IS_VIOLATED)) {
       assert(row->held);
@@ -224,41 +195,9 @@ struct judgement judge_run(const struct run_evidence *evidence) {
     }
   }
   crash_points_blame(evidence, &judgement);
-  if (evidence->lacking)
-    add_vanished(evidence->recorded, &judgement);
+  if (evidence->unrepeatable)
+    upgrade_add_vanished(evidence->recorded, &judgement);
   if (!is_whole)
     withdraw_doubtful(evidence, &judgement);
-  return judgement;
-}
-
-/* The policy for crashes is not among the members, so it is the one that agrees with the verdict. */
-struct judgement judge_members(const json_t *result, enum check lead, bool is_invalid) {
-  const json_t *warnings = json_object_get(result, "mount_warnings");
-  struct settings settings = {.crashes = is_invalid ? CRASHES_WITHOUT_FAULT : CRASHES_IGNORE};
-  if (lead == CHECK_CRASH && document_integer(json_object_get(result, "crashes"), "without_fault", 0) == 0)
-    settings.crashes = CRASHES_FAIL;
-  struct judgement judgement = {.check = CHECK_HISTORY};
-  if (is_invalid && lead == CHECK_HISTORY)
-    judgement_add(&judgement, IS_VIOLATED, class_of_history(result).text);
-  else if (result_history_verdict(result) == RUN_UNKNOWN)
-    add_doubt(&judgement, "exhausted budget", "Unknown: the checker ran out of time or memory.");
-  else if (result_history_verdict(result) == RUN_VACUOUS)
-    add_gap(&judgement, NULL, "no response constrains the state.")->is_essential = true;
-  judgement.check = CHECK_DATA;
-  if (document_integer(json_object_get(result, "data_files"), "lost", 0) > 0)
-    add_violation(&judgement, NULL, "Lost file data.");
-  judgement.check = CHECK_LIVENESS;
-  if (document_is(result, "liveness", "not live"))
-    add_violation(&judgement, class_of_recovery(result), "Not live: the system did not recover.");
-  judgement.check = CHECK_FEATURE;
-  for (size_t i = 0; i < json_array_size(warnings); i++) {
-    const char *warning = json_string_value(json_array_get(warnings, i)) ?: "";
-    add_caveat(&judgement, log_words_of(warning).text, "%s.", warning);
-  }
-  for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
-    judgement.check = row->check;
-    if (row->convert)
-      row->convert(&(struct run_evidence){.settings = &settings, .result = (json_t *)result}, &judgement);
-  }
   return judgement;
 }

@@ -35,9 +35,14 @@ struct run_evidence {
   /* The rest is set only for a run that is judged again. */
   const char *damage; /* a file that is missing or truncated; NULL if none */
   int64_t responses;  /* the number of ok and fail that its history had; 0 if unknown */
-  unsigned lacking;   /* bit set of the checks whose evidence an older run did not store */
-  json_t *recorded;   /* the result of its earlier analysis; NULL if none */
+  unsigned
+      unrepeatable; /* bit set of the checks whose evidence is not stored; `recorded` stands in for them */
+  json_t *recorded; /* the result of its earlier analysis; NULL if none */
 };
+
+static inline bool evidence_supports(const struct run_evidence *evidence, enum check check) {
+  return !(evidence->unrepeatable >> check & 1);
+}
 
 /* Returns an error if the history ends with an S3 store refusing the credentials. */
 int verdict_check_credentials(const struct run_evidence *evidence, struct error *error);

@@ -22,6 +22,7 @@
 #include "harness/common/secure.h"
 #include "harness/common/stops.h"
 #include "harness/master/cluster/status.h"
+#include "harness/store/store.h"
 
 #define UP_TIMEOUT_MS 60000
 #define DOWN_TIMEOUT_MS 30000
@@ -257,9 +258,12 @@ static int prepare_data(const struct up_settings *settings, uint64_t *cluster_id
   int status = 0;
   if (settings->fresh)
     status = directory_remove(nodes, error);
-  json_t *data = settings->fresh || !file_exists(nodes)
-                     ? NULL
-                     : document_read_in(settings->directory, "data.json", NULL);
+  /* Without data.json, the nodes' data is discarded below. A damaged or newer one must not cause that. */
+  const bool has_data =
+      !settings->fresh && file_exists(nodes) && directory_holds(settings->directory, "data.json");
+  json_t *data = has_data ? document_read_in(settings->directory, "data.json", error) : NULL;
+  if (has_data && !data)
+    status = ERR_BAD_INPUT;
   if (data && document_integer(data, "nodes", 0) != settings->cluster.nodes)
     status =
         error_set(error, ERR_BAD_INPUT, "%s holds the data of %s: use --nodes %lld, or --fresh to discard it",

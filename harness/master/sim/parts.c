@@ -14,11 +14,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/formats/formats.h"
 #include "base/version.h"
 #include "harness/common/document.h"
 #include "harness/master/sim/sim.h"
 
-#define FORMAT 1
 #define DIGEST_DIGITS 16
 
 /* The fields of struct pool_totals that are merged by addition. Each is 64 bits wide and never negative. */
@@ -101,11 +101,11 @@ int sim_part_write(const struct sim_settings *settings, const struct sim_part *p
     json_object_set_new(all, counts[i].name, list);
   }
   json_t *document = json_pack(
-      "{s:i, s:o, s:o, s:I, s:I, s:I, s:I, s:o, s:o, s:O, s:s%}", "part", FORMAT, "build", build_json(),
-      "flags", flags_json(settings), "first", (json_int_t)settings->first, "last", (json_int_t)settings->last,
-      "jobs", (json_int_t)settings->jobs, "wall_ns", (json_int_t)totals->wall_ns, "digest",
-      json_sprintf("%016" PRIx64, totals->digest), "counts", all, "failures", part->failures, "digests",
-      part->digests.data ? (const char *)part->digests.data : "", part->digests.size);
+      "{s:i, s:o, s:o, s:I, s:I, s:I, s:I, s:o, s:o, s:O, s:s%}", "part", stored_number(STORED_PART), "build",
+      build_json(), "flags", flags_json(settings), "first", (json_int_t)settings->first, "last",
+      (json_int_t)settings->last, "jobs", (json_int_t)settings->jobs, "wall_ns", (json_int_t)totals->wall_ns,
+      "digest", json_sprintf("%016" PRIx64, totals->digest), "counts", all, "failures", part->failures,
+      "digests", part->digests.data ? (const char *)part->digests.data : "", part->digests.size);
   const int status = document_write(settings->part_path, document, error);
   json_decref(document);
   return status;
@@ -160,7 +160,7 @@ static int read_part(const char *path, struct read_part *part, struct error *err
                   "build", &part->build, "flags", &part->flags, "first", &first, "last", &last, "jobs",
                   &part->jobs, "wall_ns", &wall_ns, "digest", &digest, "counts", &all, "failures",
                   &part->failures, "digests", &part->digests, &digits) != 0 ||
-      format != FORMAT)
+      format != stored_number(STORED_PART))
     return error_set(error, ERR_BAD_INPUT, "%s is not a file written by --part", path);
   part->first = (uint64_t)first;
   part->last = (uint64_t)last;

@@ -37,12 +37,12 @@ static const char *verdict_of(const struct pool_totals *totals) {
   return totals->ok == 0 ? "vacuous" : "valid";
 }
 
-/* Returns the fault counts. Kills and power losses are reported together as "crash", which scripts rely
- * on. */
+/* Returns the fault counts. Kills and power losses are reported together as "crash". */
 static json_t *faults_json(const struct pool_totals *totals) {
   json_t *faults = json_object();
   for (size_t i = 0; i < FAULT_KINDS_MODELLED; i++) {
-    const char *name = fault_kind_former_name(i == FAULT_KILL ? FAULT_POWER_LOSS : (enum fault_kind)i);
+    const char *name =
+        i == FAULT_KILL || i == FAULT_POWER_LOSS ? "crash" : fault_kind_name((enum fault_kind)i);
     if (totals->faults[i] > 0)
       document_set(faults, name, (uint64_t)document_integer(faults, name, 0) + totals->faults[i]);
   }

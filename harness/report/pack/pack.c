@@ -209,8 +209,7 @@ static int write_pack(struct pack *pack, struct error *error) {
   json_t *test = pack_document(pack->run, "test.json");
   warn_of_variables(test);
   struct pack_list *list = &pack->list;
-  *list = (struct pack_list){pack->run, directory, pack->settings->with,
-                             !json_object_get(test, MASKED_VARIABLES)};
+  *list = (struct pack_list){pack->run, directory, pack->settings->with, !settings_say_masked(test)};
   struct bytes readme = {0}, report = {0};
   pack_readme(pack->run, list->with.data, &readme);
   pack_report(pack->run, pack->name, &report);
@@ -260,10 +259,10 @@ static void print_account(const struct pack_list *list) {
   if (directory_holds(list->run, SYSTEM_OMITTED_FILE))
     fprintf(stderr,
             "assay pack: " SYSTEM_OMITTED_FILE " lists files of the system's folder that are left out\n");
-  if (list->is_older)
+  if (list->is_unmasked)
     fprintf(
         stderr,
-        "assay pack: warning: this older run did not mask its secrets; set its secret variables before you pack it\n");
+        "assay pack: warning: this run did not mask its secrets; set its secret variables before you pack it\n");
   if (list->with.data || list->with.cores)
     fprintf(stderr, "assay pack: warning: nothing is masked in the nodes' data or in memory dumps\n");
   fprintf(

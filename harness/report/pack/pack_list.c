@@ -77,10 +77,10 @@ bool pack_list_has_masked(const struct pack_list *list, const char *pattern) {
   return false;
 }
 
-/* A report holds the history in compressed form, and an older one has not masked what it quotes. In sorted
+/* A report holds the history in compressed form, and that of an unmasked run also quotes secrets. In sorted
  * order, it follows the history and the logs. */
 static bool may_report_hide_secret(const struct pack_list *list) {
-  return pack_list_has_masked(list, list->is_older ? "*" : PACK_HISTORIES);
+  return pack_list_has_masked(list, list->is_unmasked ? "*" : PACK_HISTORIES);
 }
 
 static int add_public_file(const struct walk *walk, int fd, const char *path, mode_t mode) {

@@ -17,7 +17,7 @@ struct pack_extras {
 struct pack_list {
   const char *run, *scratch; /* Masked copies go into the directory `scratch`. */
   struct pack_extras with;
-  bool is_older; /* The run has not masked what it quoted. */
+  bool is_unmasked; /* The run has not masked what it quoted. */
   /* Sorted names such as "./logs/nemesis.log", each terminated by NUL, in the run and in `scratch` */
   struct bytes originals, copies;
   json_t *account; /* Arrays of paths: "user_files", "masked" and "left_out" */

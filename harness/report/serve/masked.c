@@ -45,7 +45,7 @@ int masked_file(struct place *file, bool may_decompress, struct error *error) {
   json_t *test = run ? document_read_in(run, "test.json", NULL) : NULL;
   struct secrets secrets;
   int status = open_secrets(&secrets, run);
-  if (scope == MASK_DATA && json_object_get(test, MASKED_VARIABLES))
+  if (scope == MASK_DATA && settings_say_masked(test))
     status = 0; /* A history is large, and was masked when it was recorded. */
   else if (status != 0)
     status = error_set(error, ERR_UNSUPPORTED,

@@ -285,7 +285,7 @@ int serve_command(int argc, char **argv) {
   const struct flag flags[] = {
       RUNS_FLAG(&settings.store),
       {"nightly", FLAG_STRING, &settings.nightly_directory, "DIR",
-       "also show the nightly runs that ci/nightly wrote to DIR", 0, 0, "nights"},
+       "also show the nightly runs that ci/nightly wrote to DIR", 0, 0},
       {"listen", FLAG_STRING, &settings.listen, "ADDRESS",
        "HOST:PORT or PORT to listen on; port 0 picks a free one (default 127.0.0.1:8080)", 0, 0},
       {"json", FLAG_BOOL, &settings.json, NULL, "print the address as a JSON object", 0, 0},

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/formats/formats.h"
 #include "harness/common/document.h"
 #include "harness/run/runner/internal.h"
 
@@ -27,6 +28,9 @@ int runner_open_events(struct runner *runner) {
 void runner_note(struct runner *runner, json_t *event) {
   if (!json_object_get(event, "time_ns"))
     document_set(event, "time_ns", time_monotonic_ns());
+  if (!runner->has_events)
+    stored_stamp(STORED_EVENTS, event);
+  runner->has_events = true;
   char *text = json_dumps(event, JSON_COMPACT | JSON_PRESERVE_ORDER);
   json_decref(event);
   const bool written = !text || (fprintf(runner->events, "%s\n", text) >= 0 && fflush(runner->events) == 0);

@@ -64,6 +64,7 @@ struct runner {
   struct child data_clients[CLIENT_PROCESSES_MAX]; /* only for the workload `data` */
   size_t data_client_count, data_clients_ready, data_clients_running;
   FILE *events, *progress;
+  bool has_events; /* The first one is written. */
   struct live live;
   struct watch watch; /* stall detector; active from the start of the load */
   enum run_phase phase;

@@ -68,14 +68,6 @@ const char *log_error_line(const json_t *node, const char *message) {
   return document_string(detail_of(node, message), "line", NULL);
 }
 
-bool log_error_had_words(const json_t *result, const char *message, const char *words) {
-  const json_t *nodes = json_object_get(result, "log_errors");
-  for (size_t i = 0; i < json_array_size(nodes); i++)
-    if (document_lists(json_object_get(detail_of(json_array_get(nodes, i), message), "words"), words))
-      return true;
-  return false;
-}
-
 /* ---- Reading a log ---- */
 
 struct log_reader {

@@ -13,7 +13,4 @@ json_t *log_errors_find(const char *run, const char *pattern, struct error *erro
 /* Returns the first line with the message in an entry of that member, or NULL. */
 const char *log_error_line(const json_t *node, const char *message);
 
-/* Returns true if a line with the message had these words, as log_words_of() returns them. */
-bool log_error_had_words(const json_t *result, const char *message, const char *words);
-
 #endif

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/formats/formats.h"
 #include "harness/common/document.h"
 #include "harness/store/privacy/private.h"
 
@@ -181,6 +182,10 @@ json_t *place_document(const struct place *directory, const char *relative, stru
     error_set(error, ERR_CORRUPT, "%s is larger than %zu MiB", relative, DOCUMENT_MAX_SIZE >> 20);
   else if (!(document = json_loadb((const char *)content.data, content.size, 0, &why)))
     error_set(error, ERR_CORRUPT, "%s, line %d: %s", relative, why.line, why.text);
+  if (stored_upgrade(stored_kind_of(basename(relative)), relative, document, error) != 0) {
+    json_decref(document);
+    document = NULL;
+  }
   bytes_free(&content);
   if (!document || json_is_object(document))
     return document;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/formats/formats.h"
 #include "harness/common/document.h"
 #include "harness/store/timeline/groups.h"
 #include "nemesis/schedule/fault.h"
@@ -484,6 +485,11 @@ int timeline_read(const char *path, struct timeline *timeline, struct error *err
   for (size_t line = 1; at < limit; line++) {
     const char *end = memchr(at, '\n', (size_t)(limit - at));
     json_t *event = end ? json_loadb(at, (size_t)(end - at), 0, NULL) : NULL;
+    if (line == 1 && stored_upgrade(STORED_EVENTS, path, event, error) != 0) {
+      json_decref(event);
+      bytes_free(&content);
+      return ERR_BAD_INPUT;
+    }
     if (json_is_object(event)) {
       take(timeline, event);
       timeline->event_count++;

@@ -21,9 +21,9 @@ completions() { history_of "$store/latest" | jq -r "select(.type == \"ok\") | .$
 describe cas-register
 ANSWERED_BY=n2 expect 1 'at n2' run --clients 6 --client-processes 1 --rate 0
 [ "$(completions node)" = 2 ] || fail "the history has the nodes $(completions node)"
-ANSWERED_BY=db7 expect 0 'Left out of the load: cas\.' run --leave-out cas
-[ "$(completions node)" = "1 2 3" ] || fail "an unknown name gave the nodes $(completions node)"
-expect 0 '"node" of a response is ignored' cat "$store/latest/logs/client-0.log"
+ANSWERED_BY=db7 expect 3 '"node" must be a name' run
+ANSWERED_BY=n7 expect 0 'Left out of the load: cas\.' run --leave-out cas
+[ "$(completions node)" = "1 2 3" ] || fail "a node that joined gave the nodes $(completions node)"
 expect 0 'Left out' "$assay" replay latest --store "$store"
 [ "$(completions f)" = "read write" ] || fail "the replay called $(completions f)"
 expect 64 "unknown function 'list'" run --leave-out cas --leave-out list

@@ -63,5 +63,4 @@ expect 3 'history.jsonl.zst: the compressed data is corrupt' "$assay" check "$ba
 expect 0 '^4 runs, [0-9.]+ .iB$' "$assay" list
 mkdir -p store/sim/7 && cp good.jsonl store/sim/7/trace.txt
 expect 0 "^4 runs, .*; the simulator's failures, [0-9.]+ .iB, in store/sim$" "$assay" list
-"$assay" prune --help | grep -E -- '--older-than|--valid' && fail "the help lists a deprecated alias"
 finish

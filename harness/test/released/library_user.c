@@ -1,4 +1,4 @@
-/* Calls every function of a released assay/check.h. The test compiles this file against the copy of each
+/* Calls every function of a released assay/check.h. The test compiles this file against the copy of the last
  * released header and links it with the current library. */
 #include <assay/check.h>
 #include <stdio.h>
@@ -63,7 +63,6 @@ static void read_files(void) {
   REQUIRE(history != NULL && verdict_of(history, NULL) == ASSAY_VALID);
 }
 
-#ifdef HAS_RECORDING
 static void record_files(void) {
   char *report = NULL;
   REQUIRE(assay_close(write_then_read(assay_history_record("a.jsonl", "register", NULL, 0), "5"), NULL) == 0);
@@ -78,7 +77,6 @@ static void record_files(void) {
   assay_complete(history, 1, ASSAY_OK, "7");
   REQUIRE(verdict_of(history, NULL) == ASSAY_VALID);
 }
-#endif
 
 int main(void) {
   const struct assay_model model = {.state_size = sizeof(int), .step = register_step};
@@ -89,8 +87,6 @@ int main(void) {
   REQUIRE(verdict_after(ASSAY_INFO) == ASSAY_VALID);
   REQUIRE(verdict_after(ASSAY_FAIL) == ASSAY_INVALID);
   read_files();
-#ifdef HAS_RECORDING
   record_files();
-#endif
   return 0;
 }

@@ -156,9 +156,8 @@ static int check_applicable(const json_t *object, const struct planned_fault *en
 
 int script_check_members(const json_t *object, const struct planned_fault *entry, size_t nodes,
                          struct error *error) {
-  static const char *const synonyms[][2] = {{"at_ms", "at_ns"},     {"after_ms", "after_ns"},
-                                            {"took_ms", "took_ns"}, {"for_ms", "for_ns"},
-                                            {"targets", "target"},  {"on", "at_election"}};
+  static const char *const synonyms[][2] = {
+      {"at_ms", "at_ns"}, {"after_ms", "after_ns"}, {"took_ms", "took_ns"}, {"for_ms", "for_ns"}};
   for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++)
     if (json_object_get(object, synonyms[i][0]) && json_object_get(object, synonyms[i][1]))
       return error_set(error, ERR_BAD_INPUT, "%s and %s set the same value: remove one", synonyms[i][0],

@@ -278,8 +278,11 @@ Test(script, an_entry_in_the_old_plan_format_keeps_its_meaning) {
     char *texts[2];
     for (int k = 0; k < 2; k++) {
       char entry[300];
-      snprintf(entry, sizeof entry, "{%s, \"at_ns\": 5000000}", k == 0 ? cases[i].old : cases[i].now);
-      struct script script = read_script(entry, 3);
+      snprintf(entry, sizeof entry, "{\"plan\": %d, \"faults\": [{%s, \"at_ns\": 5000000}]}", k + 1,
+               k == 0 ? cases[i].old : cases[i].now);
+      struct script script = {0};
+      cr_assert_eq(script_read(entry, strlen(entry), "plan.json", &(size_t){3}, &script, NULL), 0, "%s",
+                   entry);
       json_t *written = script_write_entry(&script.entries[0], 3);
       texts[k] = json_dumps(written, JSON_SORT_KEYS);
       json_decref(written);
@@ -355,7 +358,7 @@ Test(script, invalid_schedules_are_rejected_with_the_location) {
   } wrong[] = {
       {"{", "line 1"},
       {"[]", "not a schedule"},
-      {"{\"schedule\": 2, \"faults\": []}", "not a schedule"},
+      {"{\"schedule\": 2, \"faults\": []}", "has a newer format"},
       {"{\"schedule\": 1, \"nodes\": 5, \"faults\": []}", "--nodes 5"},
       {"{\"schedule\": 1, \"faults\": [{\"at_ms\": 1}]}", "fault 1"},
       {"{\"schedule\": 1, \"faults\": [{\"fault\": \"kill-one\"}]}", "at_ms"},

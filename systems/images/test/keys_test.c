@@ -98,9 +98,11 @@ Test(images, refuses_with_the_line_and_the_key) {
   }
 }
 
-Test(images, keeps_the_meaning_of_older_descriptions) {
+Test(images, a_command_continues_with_the_name_of_a_key_only_after_a_backslash) {
+  cr_assert_null(parse("start exec server\n  port 1"));
+  cr_expect(strstr(error.message, "end line 1 with a space and \\ to continue it"), "%s", error.message);
   struct system_description *system =
-      parse("role a\nstart exec server\n  port 1\n  image x \\\nvolume y\n  user bob\n"
+      parse("role a\nstart exec server \\\n  port 1 \\\n  image x \\\n  volume y\n  user bob\n"
             "role b\nstart b\nuser unprivileged");
   cr_assert(system, "%s", error.message);
   cr_expect_str_eq(system->roles[0].start, "exec server port 1 image x volume y user bob");

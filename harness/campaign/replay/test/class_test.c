@@ -83,12 +83,13 @@ Test(class, a_log_error_of_a_release_is_compared_by_its_line) {
   cr_expect_not(recurs("'violation': 'log', 'log_errors': [{'line': '09:30 ERROR full'}]", replay));
 }
 
-Test(class, a_log_error_without_details_is_compared_by_its_words) {
+Test(class, a_log_error_of_a_release_with_messages_is_compared_by_its_words) {
   const char *replay = "'violation': 'log', 'log_errors': [{'messages': ['sync failed'],"
                        "'details': {'sync failed': {'words': ['failed']}}}]";
   cr_expect(recurs("'violation': 'log'" LOG("'failed'"), replay));
-  cr_expect_not(
-      recurs("'violation': 'log', 'log_errors': [{'messages': ['failed'], 'details': {}}]", replay));
+  cr_expect_not(recurs(
+      "'violation': 'log', 'log_errors': [{'messages': ['failed'], 'details': {'failed': {'words': []}}}]",
+      replay));
 }
 
 static void expect_split(const char *members, unsigned exempt, const char *expected) {

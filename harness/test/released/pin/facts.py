@@ -97,12 +97,6 @@ def missing(recorded: set[str], observed: set[str]) -> list[str]:
     return lines
 
 
-def added(observed: Facts, earlier: Facts) -> Facts:
-    """Returns the scenarios and facts that `earlier` lacks."""
-    return {scenario: found - earlier.get(scenario, set()) for scenario, found in observed.items()
-            if scenario not in earlier or not found <= earlier[scenario]}
-
-
 def read(path: Path) -> Facts:
     facts: Facts = {}
     current: set[str] = set()

@@ -30,23 +30,23 @@ def releases() -> list[Path]:
     return [ROOT / name for name in (ROOT / "releases.txt").read_text().split()]
 
 
-def pinned(folders: list[Path], group: str = "*") -> Facts:
-    """Returns the union of the facts that these releases pin in one group, or in all groups."""
+def last_release() -> Path:
+    """Returns the folder of the one release whose interface is pinned."""
+    return releases()[-1]
+
+
+def pinned(group: str = "*") -> Facts:
+    """Returns the facts of one group, or of all groups."""
     union: Facts = {}
-    for file in (file for folder in folders for file in folder.glob(f"interface/{group}.txt")):
+    for file in last_release().glob(f"interface/{group}.txt"):
         for scenario, found in facts.read(file).items():
             union.setdefault(scenario, set()).update(found)
     return union
 
 
-def predecessors(release: Path) -> list[Path]:
-    ordered = releases()
-    return ordered[:ordered.index(release)]
-
-
-def commands(release: Path) -> dict[str, list[str]]:
-    """Returns the flags of each command of a release."""
-    lines = (line.split(" --") for line in (release / "flags.txt").read_text().splitlines())
+def commands() -> dict[str, list[str]]:
+    """Returns the flags of each command of the last release."""
+    lines = (line.split(" --") for line in (last_release() / "flags.txt").read_text().splitlines())
     return {command: [f"--{flag}" for flag in flags] for command, *flags in lines}
 
 
@@ -82,30 +82,19 @@ class Result:
 class Session:
     """Scenario code uses this class both to record a release and to check the current build."""
 
-    def __init__(self, programs: Path, scratch: Path, recording: Path | None, recorded: Facts) -> None:
+    def __init__(self, programs: Path, scratch: Path, recording: bool, recorded: Facts) -> None:
         self.programs = programs
         self.scratch = scratch
-        self.recording = recording  # The folder of the release that is being recorded, or None during a check.
-        self.recorded = recorded  # The union of the facts of all releases. It is empty while recording.
-        self.releases = [recording] if recording else releases()
+        self.recording = recording  # False during a check.
+        self.recorded = recorded  # The pinned facts of the group. They are empty while recording.
+        self.releases = releases()  # Each has stored data.
         self.facts: Facts = {}
         self.output: dict[str, str] = {}
         self.skipped: set[str] = set()
         self.environment = {"PATH": os.environ["PATH"] + ":/usr/sbin", "TMPDIR": str(scratch), "LC_ALL": "C.UTF-8"}
         self.environment |= {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
-        self._offered = commands(recording) if recording else None
         self._ports: list[int] = []
         self._started = 0
-
-    def has(self, command: str, *flags: str) -> bool:
-        """Returns false if the release that is being recorded predates the command or one of the flags."""
-        if self._offered is None:
-            return True
-        offered = self._offered.get(command)
-        return offered is not None and (not offered or set(flags) <= set(offered))
-
-    def optional(self, command: str, flag: str, value: str) -> str:
-        return f"{flag} {value}" if self.has(command, flag) else ""
 
     def _argv(self, command: str, arguments: str) -> list[str]:
         program, *words = command.split()
@@ -152,9 +141,7 @@ class Session:
 
     def pin(self, case: str, command: str, arguments: str = "", rules: Filter = Filter(), stdin: str = "",
             **environment: str) -> Result:
-        """Runs a command and pins its result. Does nothing if the recorded release lacks the command or a flag."""
-        if not self.has(command, *(word for word in shlex.split(arguments) if word.startswith("--"))):
-            return Result(-1, b"", b"")
+        """Runs a command and pins its result."""
         result = self.call(command, arguments, stdin, **environment)
         self.pin_result(case, command, arguments, result, rules)
         return result

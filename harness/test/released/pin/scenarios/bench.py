@@ -18,8 +18,7 @@ def bench(session: Session) -> None:
         for step in ("create", "probe", "await", "status", "delete"):
             time = "60s" if step == "await" else "1s"
             session.pin(step, "assay bench scale", f"{step} --address {node.address} --files 100 --time {time}")
-    if session.has("assay compare"):
-        # A busy machine can change the verdict of the run, so only the members are pinned.
-        compared = session.call("assay compare", "--designs raft --seeds 1..1 --time 5s --nemesis none --json")
-        session.note("assay compare --json: with processes", *of_documents(compared.documents, Filter(ignore=" = ")),
-                     output=compared.text)
+    # A busy machine can change the verdict of the run, so only the members are pinned.
+    compared = session.call("assay compare", "--designs raft --seeds 1..1 --time 5s --nemesis none --json")
+    session.note("assay compare --json: with processes", *of_documents(compared.documents, Filter(ignore=" = ")),
+                 output=compared.text)

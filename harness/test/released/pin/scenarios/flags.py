@@ -14,10 +14,6 @@ NEEDS_MASTER = re.compile(r"assay-master|assay-worker|assay (sim|compare|bugs|fs
 # These commands pass their flags to assay-master and do not parse them. The group `master` runs them with every flag.
 FORWARDING = ("assay admin restore", "assay admin journal recover")
 UNKNOWN = "--no-such-flag"
-# Released flags that --help does not list.
-UNLISTED = {"assay prune": ["--older-than", "--valid"]}
-# Earlier names of flags, which the current --help does not list. The scenarios use them, so a new release pins them too.
-ALIASES = {"assay run": ["--calm", "--calm-answer", "--calm-errors", "--calm-hand-over"]}
 SHORT = {"--help": "-h", "--long": "-l", "--output": "-o", "--parents": "-p", "--quiet": "-q", "--recursive": "-r"}
 # The first accepted sample stands for the type of a flag: text, duration, size or number.
 SAMPLES = ("text", "2s", "64M", "4K", "1", "3", "100", "1000", "0.01")
@@ -37,7 +33,6 @@ VALUE_PROBES = [
     ("assay run", f"{RUN} --provider {{}}"),
     ("assay run", f"{RUN} --nodes 1 --ssh /bin/false --host n1=127.0.0.1 --provider {{}}"),
     ("assay run", f"{RUN} --link {{}}"),
-    ("assay run", f"{RUN} --calm {{}}"),
     ("assay run", f"{RUN} --availability {{}}"),
     ("assay run", f"{RUN} --crashes {{}}"),
     ("assay run", f"{RUN} --journal {{}}"),
@@ -87,7 +82,7 @@ def list_commands(session: Session) -> str:
     """Returns the contents of flags.txt for a new release, taken from its help texts."""
     def visit(command: str) -> str:
         text = session.must(command, "--help").text
-        flags = sorted({*re.findall(r"^  (--[a-z0-9-]+)", text, re.MULTILINE), *ALIASES.get(command, [])})
+        flags = sorted(set(re.findall(r"^  (--[a-z0-9-]+)", text, re.MULTILINE)))
         listed = "".join(re.findall(r"^commands.*:\n((?: .*\n)+)", text, re.MULTILINE))
         below = re.findall(r"^  ([a-z-]+) ", listed, re.MULTILINE)
         return " ".join([command, *flags]) + "\n" + "".join(visit(f"{command} {name}") for name in below)
@@ -134,11 +129,7 @@ def _pin_flags(session: Session, scenario: str, command: str, flags: list[str]) 
 
 
 def flags(session: Session) -> None:
-    offered: dict[str, set[str]] = {}
-    for release in session.releases:
-        for command, names in commands(release).items():
-            offered.setdefault(command, set()).update(names, UNLISTED.get(command, []))
-    for command, known in offered.items():
+    for command, known in commands().items():
         scenario = f"{command}: flags"
         if _left_out(session, scenario, NEEDS_MASTER.match(command)):
             continue
@@ -146,7 +137,7 @@ def flags(session: Session) -> None:
         # This control shows that the probe can fail: a command that ignores unknown flags would accept any probe.
         if session.call(command, f"{UNKNOWN} --help").code == USAGE:
             session.note(scenario, "refuses unknown flags")
-            _pin_flags(session, scenario, command, [] if command in FORWARDING else sorted(known - {"--help"}))
+            _pin_flags(session, scenario, command, [] if command in FORWARDING else sorted(set(known) - {"--help"}))
 
 
 def _candidates(session: Session, command: str, arguments: str, refusal: str) -> list[str]:
@@ -189,6 +180,5 @@ def values(session: Session) -> None:
     for command, arguments in VALUE_PROBES:
         scenario = f"{command}: values of {arguments}"
         uses_master = NEEDS_MASTER.match(command) or command in ("assay run", "assay cluster up")
-        used = (word for word in arguments.split() if word.startswith("--"))
-        if session.has(command, *used) and not _left_out(session, scenario, uses_master):
+        if not _left_out(session, scenario, uses_master):
             _pin_values(session, scenario, command, arguments)

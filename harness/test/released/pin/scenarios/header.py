@@ -1,11 +1,11 @@
-"""Checks the installed header and the library against the copy of each released header."""
+"""Checks the installed header and the library against the last release's header."""
 
 import os
 import re
 import shlex
 import subprocess
 
-from ..session import ROOT, Session
+from ..session import ROOT, Session, last_release
 
 INCLUDE = ROOT.parents[2] / "checker/include"
 
@@ -49,10 +49,8 @@ def _build_and_run(session: Session, what: str, *arguments: str) -> None:
 
 
 def header(session: Session) -> None:
-    for release in session.releases:
-        released = (release / "check.h.txt").read_text()
-        session.write("released/assay/check.h", released)
-        session.write("assertions.c", _assertions(released))
-        _build_and_run(session, f"the declarations of {release.name}", f"-I{INCLUDE}", "assertions.c")
-        features = ["-DHAS_RECORDING"] if "assay_history_record" in released else []
-        _build_and_run(session, f"a program for {release.name}", "-Ireleased", *features, str(ROOT / "library_user.c"))
+    released = (last_release() / "check.h.txt").read_text()
+    session.write("released/assay/check.h", released)
+    session.write("assertions.c", _assertions(released))
+    _build_and_run(session, "the released declarations", f"-I{INCLUDE}", "assertions.c")
+    _build_and_run(session, "a program for the released header", "-Ireleased", str(ROOT / "library_user.c"))

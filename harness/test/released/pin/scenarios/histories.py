@@ -28,12 +28,7 @@ def _files(session: Session) -> None:
     session.write("invalid-register.jsonl", _history("register", ("write", 1, 1), ("write", 2, 2), ("read", None, 1)))
     session.write("empty.jsonl", _history("fs"))
     session.write("malformed.jsonl", _history("fs") + '{"time": }\n')
-    # Release 6991645 reported an empty history as valid and could not verify registers. The next release changed both.
-    first_release = session.recording is not None and session.recording.name == "6991645"
-    superseded = ("empty", "register") if first_release else ()
     for name in ("valid", "invalid", "valid-register", "invalid-register", "empty", "malformed", "absent"):
-        if name in superseded:
-            continue
         file = f"{name}.jsonl"
         session.pin(name, "assay check", f"{file} --json --certificate {name}.proof --counterexample {name}.small", CHECKED)
         session.pin(name, "assay explain", file)
@@ -51,7 +46,6 @@ def _files(session: Session) -> None:
     for case, files in (("accepted", "valid.jsonl valid.proof"), ("refused", "invalid.jsonl valid.proof"),
                         ("register", "valid-register.jsonl valid-register.proof"), ("empty", "empty.jsonl empty.proof"),
                         ("absent", "absent.jsonl valid.proof"), ("no arguments", "")):
-        if case not in superseded:
             session.pin(case, "assay-verify", f"{files} --json")
 
     for form in ("edn", "elle", "lines"):
@@ -76,9 +70,8 @@ def _store(session: Session) -> None:
         session.pin("absent run", f"assay {command}", "absent --store runs --json")
     session.pin("plain history", "assay compress", "--store runs --json")
     session.pin("absent run", "assay compress", "absent --store runs --json")
-    if session.has("assay serve"):
-        with session.background("assay serve", "--store runs --listen 127.0.0.1:0 --json", "stopped") as out:
-            wait_until("the address of assay serve", lambda: parse(out.read_text()))
+    with session.background("assay serve", "--store runs --listen 127.0.0.1:0 --json", "stopped") as out:
+        wait_until("the address of assay serve", lambda: parse(out.read_text()))
     session.pin("unreadable store", "assay serve", "--store /dev/null/store --listen 127.0.0.1:0")
     for state, lost in (("unfinished", "result.json"), ("damaged", "test.json")):
         copy = session.scratch / state / run.parent.name / run.name

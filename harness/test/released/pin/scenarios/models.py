@@ -60,8 +60,6 @@ def stored_models(session: Session) -> None:
 
 def verdicts(session: Session) -> None:
     """Pins all members of each kind of verdict, and the other commands that read the same histories."""
-    if not session.has("assay check", "--consistency"):
-        return
     shutil.copytree(ROOT / "c17f51db/histories", session.scratch, dirs_exist_ok=True)
     for case in ("models/etcd-valid.jsonl", "models/etcd-invalid.jsonl", "models/s3-invalid.jsonl --all",
                  "models/posix-invalid.jsonl", "transactions/valid.jsonl", "transactions/write-skew.jsonl --all",
@@ -78,8 +76,6 @@ def verdicts(session: Session) -> None:
 
 
 def model_command(session: Session) -> None:
-    if not session.has("assay check", "--model-command"):
-        return
     for name, balance in (("valid", 70), ("invalid", 71)):
         calls: list[tuple[str, object, dict[str, object]]] = [
             ("deposit", 100, {"type": "ok"}), ("withdraw", 150, {"type": "fail", "error": "insufficient"}),

@@ -21,7 +21,7 @@ MEMBERS = Filter(only=r"^\.(verdict|run|seed|sentence|command|operations|ok|fail
 SUMMARY = Filter(only=r"^\.(verdict|interrupted|run|seed|sentence|error|command|violation) ")
 # The names of phases are messages, except for `running`, which marks the start of the load.
 EVENTS = Filter(ignore=r"^<(stall|no-primary|phase (?!running>))|^<(role|primary)>\.(role =|before_ns)")
-AVAILABILITY = "--time 2s --calm require --calm-answer 1h"  # No stall of the machine comes near this bound.
+AVAILABILITY = "--time 2s --availability require --availability-response 1h"  # No stall comes near this bound.
 SHORT = "--time 1s --final 100ms --seed 1 --client-processes 1 --rate 300 --request-timeout 60s --live-within 60s --json"
 PAUSE = {"schedule": 1, "faults": [{"fault": "pause-one", "at_ms": 0, "for_ms": 100}]}
 PARTITION = {"schedule": 1, "faults": [{"fault": "partition-one", "at_ms": 0, "for_ms": 100}]}
@@ -58,8 +58,6 @@ def _pin_variables(session: Session, scenario: str, path: str) -> None:
 
 
 def system_runs(session: Session) -> None:
-    if not session.has("assay run", "--system"):
-        return
     session.write("pause.json", json.dumps(PAUSE))
     session.write("partition.json", json.dumps(PARTITION))
     session.write("never.json", json.dumps(NEVER))
@@ -112,8 +110,6 @@ def pin_junit(session: Session, scenario: str, path: str) -> None:
 
 def series(session: Session) -> None:
     """Pins `assay run --seeds` and JUnit reports."""
-    if not session.has("assay run", "--seeds"):
-        return
     folder = describe(session, "scripted", "nodes 1")
     flags = f"{SHORT.replace('--seed 1', '--seeds 1..2')} --system {folder} --clients 1 --floor 1 --nemesis none"
     totals = Filter(only=r"^\.(verdict|sentence|seeds|not_run|invalid|failed|unknown|vacuous|valid|interrupted|runs)\b")
@@ -127,9 +123,6 @@ def series(session: Session) -> None:
 
 def nodes(session: Session) -> None:
     """Pins roles, external clusters, and the violations that are found in nodes and not in the history."""
-    if not session.has("assay run", "--crashes"):
-        return
-
     def run(case: str, folder: str, members: str = "") -> None:
         session.pin(case, "assay run", f"{SHORT} --system {folder} --clients 1 --floor 0 --nemesis none --crashes fail",
                     Filter(only=rf"^\.(verdict|violation{members})\b"), ANSWERS="correct", LOG=folder)
@@ -147,24 +140,22 @@ def nodes(session: Session) -> None:
 
 def master_runs(session: Session) -> None:
     session.write("pause.json", json.dumps(PAUSE))
-    master = f"--nodes 1 --clients 4 {session.optional('assay run', '--calm', 'report')}"
+    master = "--nodes 1 --clients 4 --availability report"
     run = _run(session, "valid master", f"{master} --floor 1 --schedule pause.json --online")
     session.pin_names("files of a valid run of the master", run)
     session.pin_file("events.jsonl", f"{run}/events.jsonl", EVENTS)
     session.pin_file("schedule.json", f"{run}/schedule.json", Filter(ignore=r"\._seen\.|\.primary "))
     session.pin_file("header and faults in a history", f"{run}/history.jsonl", Filter(only=r"^(\.|<\w+ (install|heal))"))
-    bounds = AVAILABILITY if session.has("assay run", "--calm") else ""
-    _run(session, "vacuous master", f"{master} --floor 1000000 --nemesis none {bounds}", RESULT)
+    _run(session, "vacuous master", f"{master} --floor 1000000 --nemesis none {AVAILABILITY}", RESULT)
     _run(session, "failed master", f"{master} --nemesis none --master /bin/false", SUMMARY)
     session.pin("vacuous run", "assay replay", "vacuous-master/latest --store replayed --json", MEMBERS)
 
 
 def diverged(session: Session) -> None:
     """Pins a run whose replicas differ. `assay run` compares them for 30 s before it gives this verdict."""
-    if session.has("assay run", "--system"):
-        folder = describe(session, "scripted", "nodes 2", "model queue", "questions digest")
-        _run(session, "diverged system", f"--system {folder} --clients 2 --floor 1 --nemesis none",
-             Filter(only=r"^\.(verdict|replicas|replica_nodes|violation)\b"), ANSWERS="diverged", LOG=folder)
+    folder = describe(session, "scripted", "nodes 2", "model queue", "questions digest")
+    _run(session, "diverged system", f"--system {folder} --clients 2 --floor 1 --nemesis none",
+         Filter(only=r"^\.(verdict|replicas|replica_nodes|violation)\b"), ANSWERS="diverged", LOG=folder)
 
 
 def replay(session: Session) -> None:

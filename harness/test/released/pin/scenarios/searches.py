@@ -5,7 +5,7 @@ import os
 import shutil
 
 from ..facts import Filter, missing, of_documents
-from ..session import Session, commands
+from ..session import Session
 from .runs import PAUSE, pin_junit
 from .systems import describe
 
@@ -48,13 +48,10 @@ def _known_log_error(session: Session) -> None:
 
 
 def searches(session: Session) -> None:
-    if not session.has("assay run", "--for"):
-        return
     folder = describe(session, "scripted", "nodes 1", "version echo 1.0", "access open")
     _search(session, "valid search", folder, "correct")
-    if session.has("assay merge"):
-        _shards(session, folder)
-        _known_log_error(session)
+    _shards(session, folder)
+    _known_log_error(session)
     run = _search(session, "new finding", folder, "wrong") + "/latest"
     session.pin_file("finding.json", f"{run}/finding.json", Filter(enumerated=r"^\.(finding|class)"))
     (session.scratch / "scripted/known").mkdir()
@@ -87,7 +84,7 @@ def stored_searches(session: Session) -> None:
         summary = session.scratch / top / "store/search-scripted.json"
         stored = of_documents([json.loads(summary.read_text())], SUMMARY)
         search = f"{SEARCH} --system ./{top}/scripted --store {top}/store"
-        if "assay judge" in commands(release):
+        if release.name != "2c83d4f7":  # Its runs have no evidence.json.
             session.pin(case, "assay judge", f"{top}/store/latest --json", Filter(only=r"^\.(verdict|violation) "))
             session.pin(f"continued {case}", "assay run", f"{search}-continued --continue {summary}")
         session.pin(case, "assay run", search)

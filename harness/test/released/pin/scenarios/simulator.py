@@ -25,8 +25,6 @@ def simulator(session: Session) -> None:
     session.pin("empty range", "assay sim", "--seeds 2..1")
     session.pin("absent plan", "assay sim", "--plan absent.json")
     session.pin("release build", "assay bugs")
-    if not session.has("assay sim", "--journal"):
-        return
     session.pin("part", "assay sim", "--seeds 1..3 --jobs 1 --part part.json")
     session.pin_file("part file", "part.json")
     session.pin("guided search", "assay sim", "--corpus corpus --runs 20 --jobs 1 --json", Filter(maps=r"\.faults"))

@@ -6,7 +6,8 @@ import sys
 from ..facts import Filter
 from ..session import ROOT, STAYS_OPEN, Session
 
-MODELS = ("register", "cas-register", "key-value", "set", "queue", "unordered-queue", "stack", "lock", "fs")
+MODELS = ("register", "cas-register", "key-value", "set", "queue", "unordered-queue", "stack", "lock", "fs",
+          "at-least-once-queue")
 CLIENT = shlex.join([sys.executable, "-IS", str(ROOT / "pin/scripted_client.py")])
 # Every key of a description, and every named value of a key. The last line is a control that must be refused.
 DESCRIPTION_LINES = (
@@ -61,8 +62,6 @@ def _pin_client(session: Session, name: str, lines: list[str], operations: int) 
 
 
 def protocol(session: Session) -> None:
-    if not session.has("assay system"):
-        return
     session.pin("shipped systems", "assay system list", "--json")
     session.pin("new folder", "assay system new", "new")
     session.pin_names("files of a new system", "new")
@@ -72,30 +71,23 @@ def protocol(session: Session) -> None:
     for name in ("etcd", "zookeeper"):
         session.pin(f"{name} without requests", "assay system client", name, HOST="127.0.0.1", PORT="1")
 
-    later = session.has("assay doctor")
-    later_lines = LATER_DESCRIPTION_LINES if later else ()
-    for line in (*DESCRIPTION_LINES, *later_lines, "client builtin etcd", "client builtin zookeeper"):
+    for line in (*DESCRIPTION_LINES, *LATER_DESCRIPTION_LINES, "client builtin etcd", "client builtin zookeeper"):
         model = ["model cas-register"] if "builtin" in line else []
         _pin_description(session, line, *model)
 
-    models = (*MODELS, "at-least-once-queue") if later else MODELS
-    for name, lines in (*((model, [f"model {model}"]) for model in models), ("multiplexed", ["clients 8"])):
+    for name, lines in (*((model, [f"model {model}"]) for model in MODELS), ("multiplexed", ["clients 8"])):
         _pin_client(session, name, lines, 600 if name == "fs" else 120)
 
 
 def model_protocol(session: Session) -> None:
     """Pins the models, keys and syntax that were released together with `assay system fetch`, and that command."""
-    if not session.has("assay system fetch"):
-        return
     for model in ("counter", "versioned-key-value", "s3", "posix", "list-append"):
         _pin_client(session, model, [f"model {model}"], 600)
-    if session.has("assay run", "--for"):
-        _pin_client(session, "rw-register", ["model rw-register"], 600)
-        for line in ("version echo 1.0", "access protected", "access open"):
-            _pin_description(session, line)
-    if session.has("assay judge"):
-        for line in OPERATOR_DESCRIPTION_LINES:
-            _pin_description(session, line)
+    _pin_client(session, "rw-register", ["model rw-register"], 600)
+    for line in ("version echo 1.0", "access protected", "access open"):
+        _pin_description(session, line)
+    for line in OPERATOR_DESCRIPTION_LINES:
+        _pin_description(session, line)
     folder = describe(session, "failover")
     session.must("assay client", f"--system {folder} --address 127.0.0.1:1 --address 127.0.0.1:2 --clients 1 --operations 20 "
                  "--request-timeout 60s --history failover.jsonl", STAYS_OPEN, ANSWERS="correct", ANSWERING_NODE="n2", LOG=folder)

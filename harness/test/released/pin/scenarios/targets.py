@@ -90,15 +90,12 @@ def _directory(session: Session) -> None:
 
 
 def targets(session: Session) -> None:
-    if session.has("assay run", "--s3", "--dir"):
-        _s3(session)
-        _directory(session)
+    _s3(session)
+    _directory(session)
 
 
 def model_runs(session: Session) -> None:
     """Pins runs of transactions with the keys and variables of their description."""
-    if not session.has("assay run", "--consistency"):
-        return
     folder = describe(session, "lists", "model list-append", "nodes 1", "consistency snapshot-isolation", "settle 100ms",
                       "shared-directory yes", "start env >$LOG/start.env; exec sleep 600",
                       f"client env >$LOG/$$.env; mv $LOG/$$.env $LOG/client.env; exec {CLIENT}")
@@ -111,8 +108,6 @@ def model_runs(session: Session) -> None:
 
 def data(session: Session) -> None:
     """Pins the workload `data`. A busy machine may complete no file, so the verdict is not pinned."""
-    if not session.has("assay data-client"):
-        return
     session.call("assay run", f"{SHORT} --workload data --nodes 1 --clients 4 --floor 1 --nemesis none --availability report")
     session.pin_file("result.json: workload data", "store/latest/result.json", Filter(only=r"^\.data_files\b"))
     session.pin("end of input", "assay data-client", "--address 127.0.0.1:1 --worker 127.0.0.1:1 --request-timeout 100ms",
