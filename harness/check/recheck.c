@@ -7,8 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "histories/read_budget.h"
-
 /* A history is checked again when it has grown by this fraction. */
 #define GROWTH 0.2
 /* The checks take at most one part in this many of a processor, so that the load keeps its rate. */
