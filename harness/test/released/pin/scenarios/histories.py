@@ -46,7 +46,7 @@ def _files(session: Session) -> None:
     for case, files in (("accepted", "valid.jsonl valid.proof"), ("refused", "invalid.jsonl valid.proof"),
                         ("register", "valid-register.jsonl valid-register.proof"), ("empty", "empty.jsonl empty.proof"),
                         ("absent", "absent.jsonl valid.proof"), ("no arguments", "")):
-            session.pin(case, "assay-verify", f"{files} --json")
+        session.pin(case, "assay-verify", f"{files} --json")
 
     for form in ("edn", "elle", "lines"):
         session.pin(form, "assay export", f"valid-register.jsonl --format {form} --output exported.{form}")
