@@ -105,7 +105,7 @@ static int decide_objects(const struct history *history, const struct check_opti
   return check_levels(history, options->program ? check_with_program : check_calls, options, result, error);
 }
 
-#define CHECK_OF(family, check, ...) [family] = check,
+#define CHECK_OF(family, check, ...) [family] = (check),
 static history_checker *const checkers[] = {FAMILY_TABLE(CHECK_OF)};
 
 static int check_family(const struct history *history, const struct check_options *options,

@@ -116,7 +116,7 @@ static int check_until(struct recheck *recheck, int64_t until_ns, struct culprit
   struct history *all = NULL;
   read_budget_start(&budget, 86400 * NS_PER_S, recheck->memory_budget, false);
   int status = read_merged(recheck, &budget, &all, error);
-  struct history *history = status == 0 ? cut_off(all, until_ns) : NULL;
+  struct history *history = status == 0 && all ? cut_off(all, until_ns) : NULL;
   history_free(all);
   if (!history)
     return status;

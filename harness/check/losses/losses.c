@@ -435,13 +435,12 @@ static void count_objects(struct losses *losses) {
   case MODEL_ETCD:
   case MODEL_BANK:
   case MODEL_UNIQUE_IDS:
-  case MODEL_COUNT: /* A user's model */
-    break;
-  case MODEL_RW_REGISTER:
+  case MODEL_COUNT:       /* A user's model */
+  case MODEL_RW_REGISTER: /* These have other families. */
   case MODEL_LIST_APPEND:
   case MODEL_LOG:
   case MODEL_AT_LEAST_ONCE_LOG:
-    assert(!"the model is of another family");
+    break;
   }
 }
 
@@ -453,7 +452,7 @@ static void count_transactions(struct losses *losses) {
     count_elements(losses);
 }
 
-#define COUNTER_OF(family, check, reader, losses, ...) [family] = losses,
+#define COUNTER_OF(family, check, reader, losses, ...) [family] = (losses),
 static void (*const counters[])(struct losses *losses) = {FAMILY_TABLE(COUNTER_OF)};
 
 /* `losses` has the history, and says which reads are final. */

@@ -117,7 +117,7 @@ void trial_call_without_nodes(struct trial *trial, const struct arguments *args)
 
 /* ---- The trial ---- */
 
-#define TRY_OF(family, check, reader, losses, situations, try) [family] = try,
+#define TRY_OF(family, check, reader, losses, situations, try) [family] = (try),
 static void (*const tries[])(struct trial *trial) = {FAMILY_TABLE(TRY_OF)};
 
 static void try_without_nodes(struct trial *trial) {

@@ -250,7 +250,7 @@ static void take_request(struct pass *pass, uint32_t shapes) {
               action & READS ? operation_output(pass->operation) : request.value);
 }
 
-#define TAKER_OF(family, check, reader, losses, situations, ...) [family] = situations,
+#define TAKER_OF(family, check, reader, losses, situations, ...) [family] = (situations),
 static void (*const takers[])(struct pass *pass, uint32_t shapes) = {FAMILY_TABLE(TAKER_OF)};
 
 static void take_operation(struct pass *pass, const struct operation *operation) {
