@@ -66,16 +66,21 @@ static void add_allowed(json_t *arguments, const char *list) {
 }
 
 /* A folder in the working directory took precedence over a shipped system, except over the first twelve. */
-static bool meant_folder(const char *system) {
+static bool may_mean_folder(const char *system) {
   static const char *const first[] = {"assay",     "consul",    "dqlite", "etcd",    "galera",
                                       "maelstrom", "mongodb",   "nats",   "patroni", "rabbitmq",
                                       "redis",     "zookeeper", NULL};
-  if (strchr(system, '/') || system[0] == '.' || is_among(system, first))
-    return false;
+  return !strchr(system, '/') && system[0] != '.' && !is_among(system, first);
+}
+
+/* If no folder of that name is here, only the run's copy can show which system it was. */
+static json_t *upgrade_system(json_t *parameters, const char *system) {
   char *description = path_join(system, "system");
-  const bool exists = file_exists(description);
+  const bool is_here = file_exists(description);
   free(description);
-  return exists;
+  if (!is_here)
+    json_object_set_new(parameters, "system_is_ambiguous", json_true());
+  return json_sprintf("%s%s", is_here ? "./" : "", system);
 }
 
 static void upgrade_arguments(json_t *parameters) {
@@ -91,9 +96,9 @@ static void upgrade_arguments(json_t *parameters) {
     } else if (strcmp(word, "--allow") == 0) {
       add_allowed(arguments, value);
       i++;
-    } else if (strcmp(word, "--system") == 0 && meant_folder(value)) {
+    } else if (strcmp(word, "--system") == 0 && may_mean_folder(value)) {
       json_array_append_new(arguments, json_string(word));
-      json_array_append_new(arguments, json_sprintf("./%s", value));
+      json_array_append_new(arguments, upgrade_system(parameters, value));
       i++;
     } else {
       json_array_append_new(arguments, json_string(flag_of_today(text_of(word)).data));

@@ -16,7 +16,7 @@ struct list_settings {
 };
 
 static json_t *verdict_json(const struct store_run *run, const char *state) {
-  if (!run->result || store_run_damage(run))
+  if (!run->result || store_run_damage(run) || store_run_is_newer(run))
     return json_null();
   return json_pack("s?",
                    strcmp(state, "interrupted") == 0 ? "unknown" : result_verdict_name(run->result, NULL));

@@ -27,7 +27,7 @@ struct prune {
 
 /* ---- Selecting runs ---- */
 
-/* The names that store_run_state() returns, except "running". */
+/* The names that store_run_state() returns, except "running" and "newer". */
 static const char *const states[] = {STORE_ENDED_STATES};
 
 /* Returns the bit of a state, or 0 for an unknown name. */
@@ -90,6 +90,8 @@ static bool is_among(const char *run, const struct stat *named, size_t count) {
 /* Returns true if --verdict selects the run's state. Without --verdict, every state is selected except
  * "damaged": the verdict of such a run cannot be read. */
 static bool has_chosen_state(const struct prune *prune, const struct store_run *run) {
+  if (store_run_is_newer(run))
+    return false;
   return prune->states == 0 ? !store_run_damage(run)
                             : (prune->states & state_bit(text_of(store_run_state(run)))) != 0;
 }

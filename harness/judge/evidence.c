@@ -154,6 +154,8 @@ int evidence_load(const char *run, struct stored_run *stored, struct error *erro
   stored->document = document_read_in(run, STORE_EVIDENCE, &cause);
   if (cause.code == ERR_NOT_FOUND)
     stored->document = stored_evidence_of(stored->test, stored->evidence.recorded);
+  else if (cause.code == ERR_UNSUPPORTED)
+    return error_set(error, ERR_UNSUPPORTED, "%s", cause.message);
   else if (!is_well_formed(stored->document))
     return error_set(
         error, ERR_CORRUPT,

@@ -410,9 +410,21 @@ int report_write(const char *run, const struct history *history, struct error *e
   return status;
 }
 
+/* A page made from a part of a newer run must not replace that run's own. */
+static int check_format(const char *run, struct error *error) {
+  static const char *const names[] = {"test.json", "result.json"};
+  for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+    struct error why = {0};
+    json_decref(document_read_in(run, names[i], &why));
+    if (why.code == ERR_UNSUPPORTED)
+      return error_set(error, ERR_IO, "%s", why.message);
+  }
+  return 0;
+}
+
 int report_write_again(const char *run, const char *path, struct bytes *warnings, struct error *error) {
   struct material material;
-  if (masking_adopt(run, error) != 0)
+  if (check_format(run, error) != 0 || masking_adopt(run, error) != 0)
     return ERR_IO;
   material_read(&material, run, NULL);
   if (material.lacks.size > 0)

@@ -16,6 +16,7 @@
 #include "harness/common/document.h"
 #include "harness/store/excerpt.h"
 #include "harness/store/result.h"
+#include "base/formats/formats.h"
 
 #define TIME_FORMAT "%Y%m%dT%H%M%SZ"
 
@@ -122,8 +123,8 @@ static bool may_hold(const char *directory, const char *name) {
 }
 
 static void add_run(struct run_list *list, const char *test, const char *directory) {
-  static const char *const of_test[] = {"seed", NULL}, *const of_result[] = {"verdict", "interrupted",
-                                                                             "operations", "seconds", NULL};
+  static const char *const of_test[] = {"seed", "format", NULL},
+ *const of_result[] = {"verdict", "interrupted", "operations", "seconds", "format", NULL};
   const char *const *mark = store_run_marks;
   while (*mark && !may_hold(directory, *mark))
     mark++;
@@ -191,8 +192,15 @@ const char *store_run_damage(const struct store_run *run) {
   return run->has_result && !result_has_verdict(run->result) ? "result.json" : NULL;
 }
 
+bool store_run_is_newer(const struct store_run *run) {
+  return document_integer(run->parameters, "format", 0) > stored_number(STORED_PARAMETERS) ||
+         document_integer(run->result, "format", 0) > stored_number(STORED_RESULT);
+}
+
 /* An interruption outweighs a pass or a doubt about the partial history, but not a violation. */
 const char *store_run_state(const struct store_run *run) {
+  if (store_run_is_newer(run))
+    return "newer";
   if (store_run_damage(run))
     return "damaged";
   if (!run->result)

@@ -95,8 +95,8 @@ struct store_run {
   char *directory;
   char *test, *time;
   bool is_link;       /* True if `directory` is a symbolic link */
-  json_t *parameters; /* An excerpt of test.json with only the member "seed" */
-  /* An excerpt of result.json with only "verdict", "interrupted", "operations" and "seconds" */
+  json_t *parameters; /* An excerpt of test.json with only "seed" and "format" */
+  /* An excerpt of result.json with only "verdict", "interrupted", "operations", "seconds" and "format" */
   json_t *result;
   bool has_result; /* True if result.json exists, even if it is unreadable */
 };
@@ -118,8 +118,11 @@ void store_list_free(struct store_run *runs, size_t count);
  * without a verdict. */
 const char *store_run_damage(const struct store_run *run);
 
+/* Returns true if a later version stored the run, so that its verdict may mean something else. */
+bool store_run_is_newer(const struct store_run *run);
+
 /* store_run_state() returns a run's verdict, or "failed" (the harness failed), "interrupted" (by the user),
- * "running", "unfinished" (the harness was killed) or "damaged". */
+ * "running", "unfinished" (the harness was killed), "damaged" or "newer". */
 #define STORE_ENDED_STATES                                                                                   \
   "valid", "invalid", "unknown", "vacuous", "failed", "interrupted", "unfinished", "damaged"
 const char *store_run_state(const struct store_run *run);

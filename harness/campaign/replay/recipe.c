@@ -12,6 +12,7 @@
 #include "harness/settings/target.h"
 #include "harness/store/origin.h"
 #include "harness/store/store.h"
+#include "harness/store/system_copy.h"
 
 #define MASTER_NAME "assay-master"
 
@@ -152,6 +153,32 @@ static const char *choose_system(const struct recipe *recipe, const char *record
   return uses_copy ? recipe->copy : recorded;
 }
 
+static uint64_t digest_of(const char *folder) {
+  char *real = realpath(folder, NULL);
+  const uint64_t digest = real ? system_digest(real, NULL) : 0;
+  free(real);
+  return digest;
+}
+
+/* A bug in a user's folder would look fixed if the replay tested the shipped system of the same name. */
+static int check_ambiguous_system(const struct recipe *recipe, struct error *error) {
+  const json_t *parameters = recipe->request->parameters;
+  const char *name = document_string(parameters, "system", "");
+  if (!document_boolean(parameters, "system_is_ambiguous", false) || recipe->request->system ||
+      !is_shipped_system(name) || !file_exists(recipe->copy))
+    return 0;
+  char *systems = system_shipped_directory(), *shipped = path_join(systems, name);
+  const bool is_same = digest_of(shipped) == digest_of(recipe->copy);
+  free(shipped);
+  free(systems);
+  if (is_same)
+    return 0;
+  return error_set(error, ERR_BAD_INPUT,
+                   "the run's system %s differs from the shipped one, so it may have been a folder of that name: "
+                   "add --system %s for the shipped one, or --system %s for the run's copy",
+                   name, name, shell_word(recipe->copy));
+}
+
 /* The flags are written again from what was parsed, so `assay run` cannot read them differently. */
 static int add_recorded_flags(struct recipe *recipe, struct error *error) {
   const json_t *arguments = json_object_get(recipe->request->parameters, "arguments");
@@ -289,7 +316,7 @@ int recipe_prepare(const struct recipe_request *request, struct words *flags, st
   recipe.trusted = request->trust || recipe.is_local;
   json_t *variables = NULL, *value;
   const char *name;
-  int status = check_types(&recipe, error);
+  int status = check_types(&recipe, error) ?: check_ambiguous_system(&recipe, error);
   if (status == 0)
     status = add_recorded_flags(&recipe, error);
   if (status == 0) {

@@ -34,6 +34,9 @@ struct cell {
     int64_t results, from_ns, to_ns;
   } streak;
   bool was_sharing;
+  /* Before the first fault: whether it got calls, and how many failed since its last result */
+  bool was_called;
+  int64_t refusals;
   struct recent recent;
   char error[200];
 };
@@ -81,6 +84,23 @@ static bool spans(const struct streak *streak, int64_t from_ns, int64_t to_ns) {
   return streak->results >= STREAK_MIN && streak->from_ns <= from_ns && streak->to_ns >= to_ns;
 }
 
+static void count_refusals(struct cell *cell, const struct service_report *report) {
+  cell->was_called |= report->ok + report->checked + report->failed > 0;
+  cell->refusals = report->ok + report->checked > 0 ? 0 : cell->refusals + report->failed;
+}
+
+/* If some nodes refused the function before the first fault, it belongs to a role. More nodes than had that
+ * role then are deposed leaders, which may serve for long: Redis Sentinel demotes one after 10 s. */
+static int most_sharing(const struct service_function *function) {
+  int called = 0, refusing = 0;
+  FOR_EACH_CELL (cell, function) {
+    called += cell->was_called;
+    refusing += cell->refusals >= FAILURES_MIN;
+  }
+  /* If all refused, the system was still starting, which shows nothing. */
+  return refusing == 0 || refusing == called ? CLUSTER_NODES_MAX : called - refusing;
+}
+
 /* Nodes that have results before and after one period, and no failure in between, have served together. */
 static void find_sharing(const struct service *service, struct service_function *function) {
   const int64_t overlap_ns = (int64_t)(OVERLAP_NS * service->time_scale);
@@ -89,7 +109,7 @@ static void find_sharing(const struct service *service, struct service_function 
     int count = 0;
     FOR_EACH_CELL (cell, function)
       count += spans(&cell->streak, from_ns, from_ns + overlap_ns);
-    if (count < 2 || count < function->sharing)
+    if (count < 2 || count < function->sharing || count > most_sharing(function))
       continue;
     function->sharing = count;
     FOR_EACH_CELL (cell, function)
@@ -102,6 +122,8 @@ static void learn(const struct service *service, struct service_function *functi
   struct streak *streak = &function->cells[report->node].streak;
   if (service->fault_ns == 0 || function->ok < BASELINE_OK_WANTED)
     add_to_baseline(function, report);
+  if (service->fault_ns == 0)
+    count_refusals(&function->cells[report->node], report);
   /* A deposed leader serves beside its successor. */
   const int64_t step_down_ns = (int64_t)(RECOVERY_STEP_DOWN_NS * service->time_scale);
   if (service->fault_ns != 0 && report->from_ns < service->fault_ns + step_down_ns)

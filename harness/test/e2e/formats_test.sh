@@ -22,11 +22,15 @@ done
 
 # -- a newer format
 for file in test.json result.json; do
-  rm -rf newer && cp -r "$run" newer
-  edit newer/$file '.format = 2'
-  cp newer/result.json before
-  expect 3 "$file has a newer format" "$assay" judge newer
-  cmp -s before newer/result.json || fail "the result of a run with a newer $file was replaced"
+  newer=newer/mine/20270101T000000Z
+  rm -rf newer before && mkdir -p newer/mine && cp -r "$run" $newer
+  edit $newer/$file '.format = 2'
+  cp -r $newer before
+  expect 3 "$file has a newer format" "$assay" judge $newer
+  expect 3 "$file has a newer format" "$assay" report $newer
+  expect 0 '"state":"newer"' "$assay" list --store newer --json
+  "$assay" prune --store newer --keep 0 && "$assay" prune --store newer --verdict invalid,damaged || fail "prune failed"
+  diff -r before $newer || fail "a run with a newer $file was changed"
 done
 
 # -- an older one: its flags are renamed, and its owner's mark still holds
@@ -45,10 +49,15 @@ message = b"".join(varint(len(part)) + part for part in (bytes(run), text.encode
 key = pathlib.Path(os.environ["XDG_STATE_HOME"], "assay/run-key").read_bytes()
 (run / ".origin").write_bytes(hmac.digest(key, message, "sha256"))
 PYTHON
-cp "$run/test.json" before
+cp "$run/test.json" before.json
 expect 1 'Not linearizable' "$assay" replay "$run" --store replays
 expect 0 '^report$' jq -r .calm replays/latest/test.json
-cmp -s before "$run/test.json" || fail "the upgrade changed the stored file"
+cmp -s before.json "$run/test.json" || fail "the upgrade changed the stored file"
+
+# -- an older run of a folder with a shipped name, which is not here
+edit "$run/test.json" '.system = "kafka" | .arguments |= map(sub("^./mine$"; "kafka"))'
+expect 64 'may have been a folder of that name' "$assay" replay "$run" --store replays
+expect 1 'Not linearizable' "$assay" replay "$run" --store replays --system "$run/system" --trust
 
 # -- a shipped name is never a folder here
 cp -r mine kafka

@@ -97,6 +97,29 @@ Test(service, a_function_must_work_again_at_as_many_nodes) {
   }
 }
 
+Test(service, a_deposed_leader_that_serves_for_long_need_not_serve_again) {
+  for (uint64_t seed = 1; seed <= 200; seed++) {
+    struct model model = begin(seed);
+    serve(&model, 0x01, 1);
+    load(&model, 8);
+    inject_fault(&model, 1);
+    serve(&model, 0x03, 1);
+    load(&model, 60);
+    serve(&model, 0x02, 1);
+    cr_assert_eq(judge(&model), 0);
+  }
+}
+
+Test(service, nodes_may_begin_to_share_a_function_after_an_early_fault) {
+  struct model model = begin(1);
+  serve(&model, 0, 0);
+  load(&model, 4);
+  inject_fault(&model, 1);
+  load(&model, 60);
+  serve(&model, 0x1d, 1);
+  cr_expect_eq(judge(&model), 0x02);
+}
+
 Test(service, a_function_may_stop_without_a_fault) {
   struct model model = begin(1);
   serve(&model, 0x01, 1);
