@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/formats/formats.h"
 #include "base/secrets/secrets.h"
 #include "harness/common/document.h"
 #include "harness/store/excerpt.h"
 #include "harness/store/result.h"
-#include "base/formats/formats.h"
 
 #define TIME_FORMAT "%Y%m%dT%H%M%SZ"
 
@@ -123,8 +123,9 @@ static bool may_hold(const char *directory, const char *name) {
 }
 
 static void add_run(struct run_list *list, const char *test, const char *directory) {
-  static const char *const of_test[] = {"seed", "format", NULL},
- *const of_result[] = {"verdict", "interrupted", "operations", "seconds", "format", NULL};
+  static const char *const of_test[] = {"seed", "format", NULL}, *const of_result[] = {
+                                                                     "verdict", "interrupted", "operations",
+                                                                     "seconds", "format",      NULL};
   const char *const *mark = store_run_marks;
   while (*mark && !may_hold(directory, *mark))
     mark++;

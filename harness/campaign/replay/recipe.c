@@ -173,10 +173,11 @@ static int check_ambiguous_system(const struct recipe *recipe, struct error *err
   free(systems);
   if (is_same)
     return 0;
-  return error_set(error, ERR_BAD_INPUT,
-                   "the run's system %s differs from the shipped one, so it may have been a folder of that name: "
-                   "add --system %s for the shipped one, or --system %s for the run's copy",
-                   name, name, shell_word(recipe->copy));
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "the run's system %s differs from the shipped one, so it may have been a folder of that name: "
+      "add --system %s for the shipped one, or --system %s for the run's copy",
+      name, name, shell_word(recipe->copy));
 }
 
 /* The flags are written again from what was parsed, so `assay run` cannot read them differently. */

@@ -36,7 +36,7 @@ refused() {
 refused '--master program' 'master: "program"'
 refused '--master ./assay-master' "$(arguments --bug local-reads), master: \"./assay-master\""
 refused '--master program' "$(arguments --master=program)"
-refused '--system described' "$(arguments --system described)"
+refused '--system ./described' "$(arguments --system described)"
 refused '--system examples/../../described' "$(arguments --system examples/../../described)"
 refused 'ETCD=false' "$(arguments --system etcd), variables: {ETCD: \"false\"}"
 refused "SYNC='a b'" "$(arguments --system zookeeper), variables: {SYNC: \"a b\"}"
@@ -48,7 +48,7 @@ refused '--master program' "$(arguments --name --schedule --master program)"
 mkdir examples && cp -r described examples/toy
 refused '--system examples/toy' "$(arguments --system examples/toy)"
 cp -r described minio
-refused '--system minio' "$(arguments --system minio)"
+refused '--system ./minio' "$(arguments --system minio)"
 
 # Harmless settings reach `assay run`, which stops at the invalid name.
 receive "$(arguments --system zookeeper --provider host --time 1s --name .x), variables: {SYNC: \"no\", LD_PRELOAD: \"x\"}"
