@@ -114,9 +114,6 @@ void upgrade_unnumbered_parameters(json_t *parameters) {
   upgrade_command(parameters);
   /* Release 6991645 had no availability bounds. */
   add_missing(parameters, "calm", json_string("off"));
-  /* Runs have masked their secrets as long as they have listed the masked variables. */
-  if (!json_object_get(parameters, "masked_variables"))
-    json_object_set_new(parameters, "unmasked", json_true());
 }
 
 void upgrade_unnumbered_result(json_t *result) {

@@ -211,7 +211,7 @@ json_t *settings_to_json(const struct settings *settings) {
 }
 
 bool settings_say_masked(const json_t *test) {
-  return json_object_size(test) > 0 && !document_boolean(test, "unmasked", false);
+  return json_is_array(json_object_get(test, MASKED_VARIABLES));
 }
 
 /* Returns false if the value has another type than the flag. */

@@ -78,8 +78,6 @@ Test(formats, a_run_keeps_the_system_that_its_name_meant) {
 Test(formats, a_run_says_what_its_release_did_not_do) {
   expect_member(STORED_PARAMETERS, "{'nodes':3}", "calm", "'off'");
   expect_member(STORED_PARAMETERS, "{'calm':'require'}", "calm", "'require'");
-  expect_member(STORED_PARAMETERS, "{'nodes':3}", "unmasked", "true");
-  expect_member(STORED_PARAMETERS, "{'masked_variables':[]}", "unmasked", "null");
   expect_member(STORED_PARAMETERS, "{}", "calm", "null");
 }
 

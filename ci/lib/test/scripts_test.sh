@@ -33,10 +33,6 @@ for script in "$tree"/.ci/* "$tree"/ci/* "$tree"/ci/tools/* "$tree"/vagrant/*; d
   esac
 done
 
-# Released manuals name these tools without their folder.
-for tool in acceptance calibrate counters gallery guided mutate scale soak; do
-  [ "$tree/ci/$tool" -ef "$tree/ci/tools/$tool" ] || fail "ci/$tool does not lead to ci/tools/$tool"
-done
 for entry in "$tree"/ci/* "$tree"/ci/tools/*; do
   [ "${entry##*/}" = README.md ] || grep -qE "\`${entry##*/}/?\`" "$tree/ci/README.md" || fail "ci/README.md omits ${entry#"$tree/"}"
 done

@@ -55,7 +55,7 @@ after 'rm result.json evidence.json' 2 "'situations' cannot be repeated"
 after 'rm evidence.json; change result ".verdict=\"invalid\" | .violation=\"log\""' 2 "failed the check 'log'"
 after 'rm evidence.json events.jsonl' 3 'events.jsonl'
 after 'rm nodes/n1/log; mkfifo nodes/n1/log' 3 'FIFO'
-for mistake in .evidence=2 'del(.interrupted)' .sizes=1; do
+for mistake in '.evidence="1"' 'del(.interrupted)' .sizes=1; do
   after "change evidence '$mistake'" 3 'evidence.json is damaged'
 done
 for mistake in .nodes=0 '.floor="1"' '.fault_every=["kill"]' '.consistency="best"' 'del(.nemesis)'; do

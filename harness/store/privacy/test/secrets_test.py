@@ -138,7 +138,7 @@ class SecretsTest(unittest.TestCase):
         Path("old/nodes/n1/log").write_text("PLANTED-1 PLANTED-2")
         Path("old/report.html").write_bytes(base64.b64encode(zlib.compress(bytes(range(99)) + b"PLANTED-1" * 9)))
         subprocess.run(["zstd", "-qo", "old/history.jsonl.zst"], input=b"history with PLANTED-1", check=True)
-        self.assertIn(b"older run", self.assay(0, "pack", "old", "--output", "p.tar.gz", B_TOKEN="PLANTED-2"))
+        self.assertIn(b"did not mask its secrets", self.assay(0, "pack", "old", "--output", "p.tar.gz", B_TOKEN="PLANTED-2"))
         self.assertIn(b"history with XXXX", unpacked(Path("p.tar.gz").read_bytes()))
         self.assertNotIn(b"PLANTED", unpacked(Path("p.tar.gz").read_bytes()))
 
