@@ -22,8 +22,8 @@ struct recording {
   struct recheck recheck;
 };
 
-static int64_t number_after(const char *line, const char *key) {
-  return strtoll(strstr(line, key) + strlen(key), NULL, 10);
+static int64_t number_after(const char *line, size_t size, const char *key) {
+  return strtoll((const char *)memmem(line, size, key, strlen(key)) + strlen(key), NULL, 10);
 }
 
 /* Gives event N the time N + 1. Returns false if JSON lines cannot represent the history. */
@@ -50,11 +50,11 @@ static void write_until(struct recording *recording, int client, int64_t until_n
   FILE *file = fopen(recording->paths[client], "we");
   const char *line = (const char *)recording->lines.data;
   for (size_t size; *line; line += size) {
-    size = strcspn(line, "\n") + 1;
+    size = (size_t)((const char *)rawmemchr(line, '\n') - line) + 1;
     const bool is_header = line == (const char *)recording->lines.data;
-    if (!is_header && number_after(line, "\"process\":") % CLIENTS != client)
+    if (!is_header && number_after(line, size, "\"process\":") % CLIENTS != client)
       continue;
-    const bool is_late = !is_header && number_after(line, "\"time\":") > until_ns;
+    const bool is_late = !is_header && number_after(line, size, "\"time\":") > until_ns;
     fwrite(line, 1, is_late ? size / 2 : size, file);
     if (is_late)
       break;
