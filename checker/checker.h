@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/base.h"
+#include "histories/declaration.h"
 #include "histories/histories.h"
 
 enum verdict { VERDICT_VALID, VERDICT_INVALID, VERDICT_UNKNOWN, VERDICT_VACUOUS };
@@ -31,6 +32,10 @@ struct model_program {
   int (*exchange)(void *context, struct text request, struct text *response, struct error *error);
   void *context;
 };
+
+/* Reads the program's first line. Call declaration_free() even after an error. */
+int model_program_declare(const struct model_program *program, struct declaration *declaration,
+                          struct error *error);
 
 struct check_options {
   enum check_engine engine;
@@ -155,8 +160,9 @@ struct check_result {
   /* If invalid and options.minimise is set: the usual name of the violation, in lower case, such as "stale
    * read" or "lost write". NULL if the history does not prove a specific anomaly. Static. */
   const char *anomaly;
-  const char
-      *phenomenon; /* for transactions: Adya's or Elle's name of it, such as "G2-item", or NULL; static */
+  /* For transactions: Adya's or Elle's name of it, such as "G2-item". For a user's model: the class that it
+   * gave. Otherwise NULL. Static. */
+  const char *phenomenon;
   struct dependency *cycle; /* for transactions, if the violation is a cycle */
   size_t cycle_length;
   /* For transactions: each level by consistency_rank(), and as a bit set those that hold

@@ -20,14 +20,14 @@
 #define CLOSED (NONE - 1)
 
 struct assay_history {
-  pthread_mutex_t lock;   /* held while an event is recorded */
-  struct bytes lines;     /* the recorded lines of an in-memory history */
-  struct bytes owners;    /* operation number (uint32_t) of each line; NONE for the header */
-  char *path;             /* file that the history is recorded to, or NULL */
-  int file;               /* descriptor of `path`; `lines` then buffers only the current line */
-  struct history *loaded; /* the history, if it was read from a file */
-  char *initial;          /* initial value as JSON; NULL to use the history's */
-  struct words reads;     /* functions that a custom model only reads in */
+  pthread_mutex_t lock;           /* held while an event is recorded */
+  struct bytes lines;             /* the recorded lines of an in-memory history */
+  struct bytes owners;            /* operation number (uint32_t) of each line; NONE for the header */
+  char *path;                     /* file that the history is recorded to, or NULL */
+  int file;                       /* descriptor of `path`; `lines` then buffers only the current line */
+  struct history *loaded;         /* the history, if it was read from a file */
+  char *initial;                  /* initial value as JSON; NULL to use the history's */
+  struct declaration declaration; /* has the functions that a custom model only reads in */
   /* Lowest timestamp that the next line may have. It is monotonic time in ns when recording to a file,
    * otherwise a counter. */
   uint64_t event;
@@ -84,7 +84,7 @@ void assay_history_free(struct assay_history *history) {
   history_free(history->loaded);
   key_table_free(&history->open);
   free(history->initial);
-  words_free(&history->reads);
+  declaration_free(&history->declaration);
   free(history);
 }
 
@@ -210,7 +210,7 @@ struct assay_history *assay_history_record(const char *path, const char *model, 
 
 void assay_mark_read(struct assay_history *history, const char *function) {
   if (history)
-    words_add(&history->reads, "%s", function);
+    words_add(&history->declaration.reads, "%s", function);
 }
 
 struct foreign_model {
@@ -268,8 +268,8 @@ static int check(const struct assay_history *recorded, const struct history *his
   }
   if (model) {
     foreign.model = (struct object_model){.entry = &entry,
-                                          .reads = &recorded->reads,
-                                          .accumulates = recorded->reads.count > 0,
+                                          .declaration = &recorded->declaration,
+                                          .accumulates = recorded->declaration.reads.count > 0,
                                           .compared = model->state_size,
                                           .by_process = true,
                                           .apply = apply};

@@ -25,7 +25,7 @@ static void spell_out_run(struct history *history) {
 static void add_settings(struct history *history, struct text initial, struct words *flags) {
   const struct conventions *conventions = &history->conventions;
   const struct family_traits *family = &family_traits[history_family(history)];
-  const bool is_for_program = text_equal(history->model, text_of(PROGRAM_MODEL_NAME));
+  const bool is_for_program = model_is_program(history->model);
   if (conventions->is_of_run && family->has_meaning && !is_for_program)
     spell_out_run(history);
   if (conventions->consistency.level != CONSISTENCY_UNSPECIFIED)

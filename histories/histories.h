@@ -221,7 +221,9 @@ enum model_family history_family(const struct history *history);
 /* Returns a shallow copy with the model and the default level of a workload that is not meant to be
  * linearizable, such as a bank or Maelstrom's broadcast. Other histories stay as they are. */
 struct history history_as_intended(const struct history *history);
-/* Returns the header's member "initial" as JSON, or an absent text. */
+/* Returns a member of the header as JSON, or an absent text. */
+struct text history_header_member(const struct history *history, const char *name);
+/* Returns the header's member "initial" in the same way. */
 struct text history_initial(const struct history *history);
 /* Returns the first operation that is marked as final, or NULL. */
 const struct operation *history_first_final(const struct history *history);

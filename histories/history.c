@@ -208,16 +208,20 @@ void history_set_hints(struct history *history, struct operation *operation, str
     operation->hints = memcpy(history_allocate(history, sizeof hints), &hints, sizeof hints);
 }
 
-struct text history_initial(const struct history *history) {
-  struct text initial = {0};
-  struct jscan_string name;
+struct text history_header_member(const struct history *history, const char *name) {
+  struct text value = {0};
+  struct jscan_string member;
   if (!history->header.data)
-    return initial;
+    return value;
   struct jscan header = jscan_make(history->header.data, history->header.size);
   jscan_begin_object(&header);
-  while (jscan_next_member(&header, &name))
-    jscan_skip(&header, jscan_string_is(&name, "initial") ? &initial : NULL);
-  return initial;
+  while (jscan_next_member(&header, &member))
+    jscan_skip(&header, jscan_string_is(&member, name) ? &value : NULL);
+  return value;
+}
+
+struct text history_initial(const struct history *history) {
+  return history_header_member(history, "initial");
 }
 
 const struct operation *history_first_final(const struct history *history) {
@@ -406,7 +410,7 @@ uint32_t *history_events(const struct history *history) {
 bool operation_observes_state(const struct operation *operation) {
   if (operation->outcome != OUTCOME_FAIL)
     return operation->outcome == OUTCOME_OK;
-  if (operation->arguments->kind != OPERATION_CALL)
+  if (operation->arguments->kind != OPERATION_CALL || operation->arguments->role != CALL_BY_NAME)
     return answer_is_observation(operation->answer->code);
   return any_model_checks_error(operation->arguments->function, operation_output(operation));
 }

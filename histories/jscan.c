@@ -364,7 +364,8 @@ bool jscan_string_is(const struct jscan_string *string, const char *text) {
   return text_equal(jscan_resolve(string, room, sizeof room), text_of(text));
 }
 
-bool jscan_members(struct text object, const char *const *names, size_t count, struct text *found) {
+static bool find_members(struct text object, const char *const *names, size_t count, bool allows_others,
+                         struct text *found) {
   struct jscan json = jscan_make(object.data, object.size);
   struct jscan_string name;
   memset(found, 0, count * sizeof *found);
@@ -373,10 +374,19 @@ bool jscan_members(struct text object, const char *const *names, size_t count, s
     size_t i = 0;
     while (i < count && !jscan_string_is(&name, names[i]))
       i++;
-    if (i == count || found[i].data || !jscan_skip(&json, &found[i]))
+    const bool is_allowed = i == count ? allows_others : !found[i].data;
+    if (!is_allowed || !jscan_skip(&json, i < count ? &found[i] : NULL))
       return false;
   }
   return jscan_end(&json);
+}
+
+bool jscan_members(struct text object, const char *const *names, size_t count, struct text *found) {
+  return find_members(object, names, count, false, found);
+}
+
+bool jscan_some_members(struct text object, const char *const *names, size_t count, struct text *found) {
+  return find_members(object, names, count, true, found);
 }
 
 size_t jscan_items(struct text value, struct text *items, size_t most) {

@@ -93,6 +93,8 @@ bool jscan_is_valid(const char *data, size_t size);
 /* Stores the members of a JSON object that have the `count` names in `found`; the others become absent.
  * Returns false unless `object` is one valid object with no other member, and none twice. */
 bool jscan_members(struct text object, const char *const *names, size_t count, struct text *found);
+/* Like jscan_members(), but ignores other members. */
+bool jscan_some_members(struct text object, const char *const *names, size_t count, struct text *found);
 
 /* Stores up to `most` items of a valid JSON list in `items`. Returns the number of items, capped at `most` +
  * 1, or 0 if the value is not a list. */

@@ -206,8 +206,7 @@ static void print_call_result(struct bytes *out, const struct operation *call) {
       [OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "unknown"};
   bytes_append_format(out, "%s", outcomes[call->outcome]);
   print_json(out, " ", operation_output(call));
-  if (call->outcome == OUTCOME_OK && !operation_output(call).data &&
-      function_answers(call->arguments->function))
+  if (call->outcome == OUTCOME_OK && !operation_output(call).data && call_answers(call->arguments))
     bytes_append_format(out, " null");
 }
 

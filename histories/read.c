@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "histories/arena.h"
+#include "histories/declaration.h"
 #include "histories/foreign/envelopes.h"
 #include "histories/foreign/recognise.h"
 #include "histories/lines/parser.h"
@@ -190,7 +191,10 @@ static int read_text(struct line_source *source, const struct read_options *opti
 
 static int read_source(struct line_source *source, const struct read_options *options,
                        struct history **history, struct error *error) {
-  return lines_look(source, error) ?: lines_take_carriage_returns(source, error) ?: read_text(source, options, history, error);
+  const int status = lines_look(source, error) ?: lines_take_carriage_returns(source, error) ?: read_text(source, options, history, error);
+  if (status == 0)
+    declaration_apply_header(*history);
+  return status;
 }
 
 static void copy_last_warning(const struct history *history, struct error *warning) {

@@ -37,6 +37,8 @@ static void name_keys(struct reading *reading, struct system_description *system
        .per_role = true},
       {{"client", FLAG_STRING, &system->client, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"model", FLAG_STRING, &system->model, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
+      {{"model-command", FLAG_STRING, &system->model_command}, .syntax = VALUE_COMMAND},
+      {{"bank-total", FLAG_INT, &system->bank_total, NULL, NULL, 1, 9e15}, .syntax = VALUE_NUMBER},
       {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"version", FLAG_STRING, &system->version, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"action", FLAG_STRING}, .syntax = VALUE_COMMAND, .repeats = true},
@@ -190,14 +192,26 @@ bool system_lists_model(const struct system_description *system, const char *nam
   return is_listed(name, (const char *const *)system->models.items, system->models.count);
 }
 
+/* A model that has a key of its own needs that key, and the key would be ignored without the model. */
+static int check_key_of_model(const struct reading *reading, const char *model, const char *key,
+                              const char *value) {
+  const bool is_listed = system_lists_model(reading->system, model);
+  if (is_listed && line_of(reading, key) == 0)
+    return REFUSE(reading, line_of(reading, "model"), "the model %s needs the key %s: %s", model, key, value);
+  if (!is_listed && line_of(reading, key) != 0)
+    return REFUSE(reading, line_of(reading, key),
+                  "%s is for the model %s: add %s to the key model, or remove this line", key, model, model);
+  return 0;
+}
+
 /* Splits the value of `model`, and leaves the first one in use. */
 static int check_models(const struct reading *reading, struct system_description *system) {
-  const char *names[MODEL_COUNT + 1];
+  const char *names[MODEL_COUNT + 2];
   size_t count = 0;
   for (enum model_id model = 0; model < MODEL_COUNT; model++)
-    if (model_table[model].runs)
-      names[count++] = model_table[model].name;
+    names[count++] = model_table[model].name;
   names[count++] = "fs";
+  names[count++] = PROGRAM_MODEL_NAME;
   char *state = NULL;
   for (char *word = strtok_r(system->model, BLANKS ",", &state); word;
        word = strtok_r(NULL, BLANKS ",", &state)) {
@@ -213,7 +227,9 @@ static int check_models(const struct reading *reading, struct system_description
                   "the models fs and posix do not go with others: give each its own description");
   free(system->model);
   system->model = xstrdup(system->models.items[0]);
-  return 0;
+  return check_key_of_model(reading, PROGRAM_MODEL_NAME, "model-command", "the program that judges each call")
+             ?: check_key_of_model(reading, model_table[MODEL_BANK].name, "bank-total",
+                                   "the sum of the balances in each key");
 }
 
 static const struct system_traits reference_traits = {.has_linked_client = true,
@@ -256,8 +272,8 @@ static int find_builtin(const struct reading *reading, struct system_description
   for (size_t i = 0; i < system->models.count && status == 0; i++) {
     const enum model_id model = model_named(text_of(system->models.items[i]));
     const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
-    if (model == MODEL_COUNTER || model == MODEL_S3 || model == MODEL_POSIX ||
-        family_of(model_traits(text_of(system->models.items[i])))->has_offsets ||
+    if (model == MODEL_COUNTER || model == MODEL_S3 || model_is_chosen(system->models.items[i]) ||
+        model == MODEL_POSIX || family_of(model_traits(text_of(system->models.items[i])))->has_offsets ||
         (has_versions && strcmp(name, "etcd") != 0))
       return REFUSE(reading, line_of(reading, "client"),
                     "the built-in client %s does not support the model %s; write a client for it", name,
@@ -491,7 +507,7 @@ static int read_text(const char *path, const char *text, struct system_descripti
   reading.group = &reading.defaults;
   name_keys(&reading, system);
   int status = description_read_lines(&reading.source, take, &reading, &reading.last_line);
-  set_default(&system->model, "register");
+  set_default(&system->model, system->model_command ? PROGRAM_MODEL_NAME : "register");
   set_default(&system->peer, "$HOST:$PEER_PORT");
   set_default(&system->between, " ");
   if (status == 0)
@@ -532,12 +548,12 @@ static void free_group(struct system_role *role) {
 void system_free(struct system_description *system) {
   if (!system || system == system_own())
     return;
-  char *const texts[] = {system->name,       system->directory,  system->start,         system->join,
-                         system->peer,       system->between,    system->setup,         system->client,
-                         system->model,      system->snapshots,  system->faults,        system->corrupt,
-                         system->log_errors, system->bootstrap,  system->consistency,   system->probe,
-                         system->version,    system->add_member, system->remove_member, system->allow,
-                         system->require};
+  char *const texts[] = {system->name,       system->directory,    system->start,         system->join,
+                         system->peer,       system->between,      system->setup,         system->client,
+                         system->model,      system->snapshots,    system->faults,        system->corrupt,
+                         system->log_errors, system->bootstrap,    system->consistency,   system->probe,
+                         system->version,    system->add_member,   system->remove_member, system->allow,
+                         system->require,    system->model_command};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (size_t i = 0; i < system->role_count; i++)

@@ -51,6 +51,7 @@ struct adapter_call {
   struct text steps;            /* The value of a transaction; otherwise absent. */
   struct text log_function;     /* "append" or "poll"; otherwise absent. */
   bool reads_mount;             /* Its success does not show that the node serves. */
+  bool is_question;             /* See adapter_ask(). */
   int64_t submitted_ns;
   int64_t deadline_ns;     /* In running time */
   int64_t ok_submitted_ns; /* Of this client's last request that succeeded */
@@ -138,8 +139,9 @@ static int end_call(struct adapter_program *program, struct adapter_call *call, 
   struct history *memory = call->args ? history_new() : NULL;
   const int status = memory ? answer_parse(payload, outcome, call->args, memory, &reply.answer, error) : 0;
   if (status == 0) {
-    note_outcome(&program->adapter->nodes[program->node], call, outcome, payload);
-    if (outcome == OUTCOME_OK)
+    if (!call->is_question || outcome != OUTCOME_OK)
+      note_outcome(&program->adapter->nodes[program->node], call, outcome, payload);
+    if (!call->is_question && outcome == OUTCOME_OK)
       call->ok_submitted_ns = call->submitted_ns;
     program->waiting -= call->state == WAITING;
     call->state = IDLE;
@@ -264,6 +266,15 @@ static const char *check_steps(const struct adapter *adapter, const struct adapt
   return problem;
 }
 
+/* Returns the pending call that a response belongs to, or NULL. */
+static struct adapter_call *find_call(const struct adapter_program *program,
+                                      const struct parsed_response *response) {
+  const int64_t client = response->client < 0 && program->count == 1 ? 0 : response->client;
+  struct adapter_call *call =
+      client >= 0 && (size_t)client < program->count ? call_of(program, (size_t)client) : NULL;
+  return call && call->state == SENT ? call : NULL;
+}
+
 /* Completes the call that a response belongs to. Returns NULL, or a description of what is wrong with the
  * response, which may point into `error`. */
 static const char *take_answer(struct adapter_program *program, const struct parsed_response *response,
@@ -276,17 +287,15 @@ static const char *take_answer(struct adapter_program *program, const struct par
                {"fail", OUTCOME_FAIL, ANSWER_REFUSED},
                {"info", OUTCOME_INFO, ANSWER_OTHER},
                {"unsupported", OUTCOME_FAIL, ANSWER_UNSUPPORTED}};
+  struct adapter_call *call = find_call(program, response);
+  if (response->client < 0 && program->count > 1)
+    return "the response lacks the \"client\" of its operation";
   size_t i = 0;
   while (i < ARRAY_SIZE(types) && !jscan_string_is(&response->type, types[i].name))
     i++;
   if (i == ARRAY_SIZE(types))
     return "\"type\" must be \"ok\", \"fail\", \"info\" or \"unsupported\"";
-  const int64_t client = response->client < 0 && program->count == 1 ? 0 : response->client;
-  struct adapter_call *call =
-      client >= 0 && (size_t)client < program->count ? call_of(program, (size_t)client) : NULL;
-  if (response->client < 0 && program->count > 1)
-    return "the response lacks the \"client\" of its operation";
-  if (!call || call->state != SENT)
+  if (!call)
     return program->count > 1 ? "\"client\" must name a client with a pending operation"
                               : "each operation must get exactly one response";
   const char *problem = call->steps.data && types[i].outcome == OUTCOME_OK
@@ -357,6 +366,13 @@ static void on_line(struct child *child, const char *given) {
   const bool is_object = read_answer(line, &response);
   if (is_object)
     mask_error(response.error);
+  /* The program does not count as having answered, because it may connect only for its first call, and needs
+   * the extra time then. */
+  struct adapter_call *question = is_object ? find_call(program, &response) : NULL;
+  if (question && question->is_question) {
+    end_call(program, question, OUTCOME_OK, ANSWER_OK, text_of(line), NULL);
+    return;
+  }
   const char *wrong =
       is_object ? take_answer(program, &response, &error) : "a response must be a JSON object on one line";
   if (!wrong) {
@@ -606,43 +622,56 @@ static void write_operation(struct bytes *line, const struct request *request) {
   arguments_encode(line, &request->args);
 }
 
-/* Writes the request line. It includes the client index if a program may serve several clients. */
-static void write_line(struct bytes *line, const struct request *request, size_t client, bool several) {
-  bytes_clear(line);
-  bytes_append_u8(line, '{');
-  if (request->args.kind == OPERATION_CALL)
-    write_call(line, &request->args);
-  else
-    write_operation(line, request);
-  if (several)
-    bytes_append_format(line, ",\"client\":%zu", client);
-  bytes_append_format(line, "}\n");
+/* Returns the client's call, with the beginning of its line. */
+static struct adapter_call *begin_call(struct adapter *adapter, size_t client) {
+  struct adapter_call *call = &adapter->calls[client];
+  assert(call->state == IDLE);
+  *call = (struct adapter_call){.line = call->line, .ok_submitted_ns = call->ok_submitted_ns};
+  bytes_clear(&call->line);
+  bytes_append_u8(&call->line, '{');
+  return call;
 }
 
-void adapter_submit(struct adapter *adapter, size_t client, const struct request *request,
-                    master_answer_callback *callback, void *context) {
-  const size_t programs = adapter->program_count;
-  struct adapter_program *program = &adapter->programs[client % programs];
+/* Ends the line, with the client's index if a program may serve several clients, and queues the call. */
+static void queue_call(struct adapter *adapter, size_t client, master_answer_callback *callback,
+                       void *context) {
   struct adapter_call *call = &adapter->calls[client];
-  assert(call->state == IDLE && request->args.kind <= OPERATION_CALL);
-  call->args = request->args.kind == OPERATION_CALL ? NULL : &request->args;
-  write_line(&call->line, request, client / programs, adapter->options.system->clients > 1);
-  const bool is_transaction =
-      !call->args && text_equal(request->args.function, text_of(TRANSACTION_FUNCTION));
-  call->steps = is_transaction ? request->args.value : (struct text){0};
-  call->log_function =
-      family_of(adapter->model)->has_offsets && model_function(adapter->model, request->args.function) >= 0
-          ? request->args.function
-          : (struct text){0};
-  call->reads_mount = adapter->options.system->has_mounts && function_answers(request->args.function);
+  if (adapter->options.system->clients > 1)
+    bytes_append_format(&call->line, ",\"client\":%zu", client / adapter->program_count);
+  bytes_append_format(&call->line, "}\n");
   call->state = WAITING;
-  call->named_node = 0;
-  program->waiting++;
+  adapter->programs[client % adapter->program_count].waiting++;
   call->submitted_ns = time_monotonic_ns();
   call->deadline_ns = time_running_ns() + adapter->options.timeout_ns;
   call->prompt_until_ns = call->submitted_ns + adapter->options.timeout_ns / PROMPT_FAIL_DIVISOR;
   call->callback = callback;
   call->context = context;
+}
+
+void adapter_submit(struct adapter *adapter, size_t client, const struct request *request,
+                    master_answer_callback *callback, void *context) {
+  assert(request->args.kind <= OPERATION_CALL);
+  struct adapter_call *call = begin_call(adapter, client);
+  call->args = request->args.kind == OPERATION_CALL ? NULL : &request->args;
+  if (call->args)
+    write_operation(&call->line, request);
+  else
+    write_call(&call->line, &request->args);
+  if (family_of(adapter->model)->has_steps &&
+      text_equal(request->args.function, text_of(TRANSACTION_FUNCTION)))
+    call->steps = request->args.value;
+  if (family_of(adapter->model)->has_offsets && model_function(adapter->model, request->args.function) >= 0)
+    call->log_function = request->args.function;
+  call->reads_mount = adapter->options.system->has_mounts && function_answers(request->args.function);
+  queue_call(adapter, client, callback, context);
+}
+
+void adapter_ask(struct adapter *adapter, size_t client, struct text members,
+                 master_answer_callback *callback, void *context) {
+  struct adapter_call *call = begin_call(adapter, client);
+  call->is_question = true;
+  bytes_append(&call->line, members.data, members.size);
+  queue_call(adapter, client, callback, context);
 }
 
 const struct adapter_node *adapter_node(const struct adapter *adapter, size_t node) {

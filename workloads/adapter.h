@@ -68,6 +68,12 @@ struct adapter *adapter_open_questions(uv_loop_t *loop, const struct system_desc
 void adapter_submit(struct adapter *adapter, size_t client, const struct request *request,
                     master_answer_callback *callback, void *context);
 
+/* Like adapter_submit(), for a question that the program answers itself, such as which call comes next.
+ * `members` are those of the line. An ok has the whole answer as its value. The answer says nothing about the
+ * node. */
+void adapter_ask(struct adapter *adapter, size_t client, struct text members,
+                 master_answer_callback *callback, void *context);
+
 /* The latest results that one node's clients have received. */
 struct adapter_node {
   int64_t ok_ns; /* Time of the last ok (at a mount, of a write); 0 if there was none. */

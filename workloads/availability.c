@@ -20,7 +20,9 @@ bool availability_is_refusal(const struct operation *operation) {
   if (operation->outcome != OUTCOME_FAIL)
     return false;
   return operation->arguments->kind == OPERATION_CALL
-             ? !operation_observes_state(operation) && !is_model_error(operation_output(operation)) &&
+             ? !operation_observes_state(operation) &&
+                   (operation->arguments->role != CALL_BY_NAME ||
+                    !is_model_error(operation_output(operation))) &&
                    !text_equal(operation_output(operation), text_of("\"unsupported\""))
              : code == ANSWER_NOT_PRIMARY || code == ANSWER_OVERLOADED || code == ANSWER_REFUSED;
 }

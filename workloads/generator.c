@@ -498,7 +498,7 @@ bool generator_cold_is_due(const struct generator *generator, size_t client, int
 
 bool generator_next_cold(struct generator *generator, size_t client, int64_t now_ns,
                          struct arguments *arguments) {
-  if (!workload_stores_data(generator->workload))
+  if (!model_stores_data(generator->model))
     return false;
   ARRAY_REACH(generator->notes, client, generator->note_count);
   struct draw draw = draw_for(generator, client, &generator->cold.set, arguments);
@@ -516,7 +516,7 @@ void generator_next_with_long_lived(struct generator *generator, size_t client, 
   generator_next(generator, client, arguments);
   const enum object_kind kind = generator->model->kind;
   if (arguments->kind != OPERATION_CALL || kind == OBJECT_DIRECTORY || kind == OBJECT_ITEMS ||
-      kind == OBJECT_LOCK)
+      !model_stores_data(generator->model))
     return;
   struct draw draw = draw_for(generator, client, &generator->long_lived.set, arguments);
   draw.random = &generator->cold_random;
@@ -547,11 +547,12 @@ void generator_leave_frozen_keys(struct generator *generator) {
 
 bool workload_is_write(const struct arguments *operation) {
   static const char append[] = "\"append\"", write[] = "[\"w\"";
-  if (operation->kind == OPERATION_CALL && text_equal(operation->function, text_of(TRANSACTION_FUNCTION)))
+  if (operation->kind == OPERATION_CALL && operation->role == CALL_BY_NAME &&
+      text_equal(operation->function, text_of(TRANSACTION_FUNCTION)))
     return operation->value.data &&
            (memmem(operation->value.data, operation->value.size, append, strlen(append)) ||
             memmem(operation->value.data, operation->value.size, write, strlen(write)));
-  return operation->kind == OPERATION_CALL ? !function_answers(operation->function)
+  return operation->kind == OPERATION_CALL ? !call_answers(operation)
                                            : operation_is_mutation(operation->kind);
 }
 
@@ -591,11 +592,11 @@ void generator_learn(struct generator *generator, size_t client, const struct ar
   if (note->cold || note->is_long_lived || note->set != set->number || note->above)
     return;
   /* Do not count a failed call towards the rotation. During an outage thousands are refused, and the same
-   * keys must still be in use afterwards. A lock held by another client and an error of the model posix are
-   * normal responses. */
+   * keys must still be in use afterwards. A lock held by another client, a declared error and an error of the
+   * model posix are normal responses. */
   if (arguments->kind == OPERATION_CALL && outcome == OUTCOME_FAIL &&
       !generator_only_reads(generator->workload, client) && set->drawn > 0 &&
-      !text_equal(answer->value, text_of(LOCK_REFUSED)) &&
+      !text_equal(answer->value, text_of(LOCK_REFUSED)) && answer->code != ANSWER_DECLARED &&
       !(generator->model->kind == OBJECT_DIRECTORY &&
         model_checks_error(generator->model, arguments->function, answer->value)))
     set->drawn--;

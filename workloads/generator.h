@@ -122,6 +122,7 @@ struct workload {
   const char *shapes[SHAPES_MAX], *conditional_shape;
   /* For a model whose check needs small sets, the limits at which a group moves on; otherwise 0. */
   unsigned operations_per_set, unknowns_per_set;
+  unsigned writes_per_cold_key;           /* 0 if that follows from workload_overwrites() */
   bool all_clients_write;                 /* No client only reads, so that every node gets writes. */
   void (*begin)(struct working_set *set); /* Initializes a new working set. May be NULL. */
   void (*draw)(struct draw *draw);
@@ -190,8 +191,6 @@ bool workload_is_exhausted(const struct workload *workload, unsigned unsupported
 /* Adds a function to the bit set `unsupported`. Returns ERR_BAD_INPUT if the model lacks or needs it. */
 int workload_leave_out(const struct workload *workload, const char *function, unsigned *unsupported,
                        struct error *error);
-/* Returns false for locks. */
-bool workload_stores_data(const struct workload *workload);
 /* Returns true for the models in which a write replaces the value of its key. */
 bool workload_overwrites(const struct workload *workload);
 /* Generates the model's unconditional write of a new value. */

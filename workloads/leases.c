@@ -7,7 +7,8 @@
 #include "workloads/generator.h"
 
 bool leases_matter(const struct client_process *process) {
-  return process->adapter && model_traits(text_of(process->options->system->model))->kind == OBJECT_LOCK;
+  return process->adapter && !process->choices &&
+         model_traits(text_of(process->options->system->model))->kind == OBJECT_LOCK;
 }
 
 static bool is_acquire(const struct client_session *session) {

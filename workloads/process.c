@@ -28,7 +28,7 @@ static void close_everything(uv_timer_t *timer) {
   uv_handle_t *handles[] = {(uv_handle_t *)&process->stats_timer, (uv_handle_t *)&process->pace_timer,
                             (uv_handle_t *)&process->end_timer,   (uv_handle_t *)&process->number_timer,
                             (uv_handle_t *)&process->terminate,   (uv_handle_t *)&process->interrupt,
-                            (uv_handle_t *)&process->round_timer};
+                            (uv_handle_t *)&process->round_timer, (uv_handle_t *)&process->rest_timer};
   for (size_t i = 0; i < ARRAY_SIZE(handles); i++)
     uv_close(handles[i], NULL);
   if (process->polling)
@@ -175,8 +175,8 @@ static void watch_standard_input(struct client_process *process) {
 }
 
 static void start_timers(struct client_process *process) {
-  uv_timer_t *timers[] = {&process->stats_timer, &process->pace_timer, &process->end_timer,
-                          &process->number_timer, &process->round_timer};
+  uv_timer_t *timers[] = {&process->stats_timer,  &process->pace_timer,  &process->end_timer,
+                          &process->number_timer, &process->round_timer, &process->rest_timer};
   for (size_t i = 0; i < ARRAY_SIZE(timers); i++) {
     uv_timer_init(&process->loop, timers[i]);
     timers[i]->data = process;
@@ -263,7 +263,13 @@ int client_run(const struct client_options *options) {
     return fail_startup(&error);
   }
   process.late_reads = late_reads_new(options->reread_ns);
-  process.plan = read_plan_new(process.generator);
+  if (model_is_chosen(generator_options.model))
+    process.choices = choices_new(&(struct choices_options){.model = generator_options.model,
+                                                            .declaration = options->declaration,
+                                                            .seed = options->seed,
+                                                            .shard = generator_options.shard,
+                                                            .shard_count = generator_options.shard_count});
+  process.plan = process.choices ? read_plan_of_choices(process.choices) : read_plan_new(process.generator);
   process.node_reads = xcalloc(options->address_count, sizeof *process.node_reads);
   process.node_checked_ns = xcalloc(options->address_count, sizeof *process.node_checked_ns);
   process.node_write_ns = xcalloc(options->address_count, sizeof *process.node_write_ns);
@@ -283,6 +289,7 @@ int client_run(const struct client_options *options) {
   free(process.node_write_ns);
   late_reads_free(process.late_reads);
   read_plan_free(process.plan);
+  choices_free(process.choices);
   bytes_free(&process.input);
   generator_free(process.generator);
   return process.exit_code;

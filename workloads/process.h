@@ -6,6 +6,8 @@
  *
  *   idle --generate, stamp, record, submit--> busy --response, stamp, record--> idle
  *
+ * A client that chooses its calls is first asked for one (chosen/choosing.h).
+ *
  * An invocation is written to the history before the first byte of its request is sent, and a completion
  * after the whole response has arrived. Their timestamps are strictly increasing. A session whose operation
  * ended in info (an unknown outcome) goes through the `numberless` queue and continues under a new process
@@ -20,6 +22,7 @@
 
 #include "master/client/client.h"
 #include "workloads/adapter.h"
+#include "workloads/chosen/choices.h"
 #include "workloads/final/late_reads.h"
 #include "workloads/final/node_reads.h"
 #include "workloads/final/tally.h"
@@ -56,8 +59,10 @@ struct client_session {
   int64_t invoked_ns;
   enum read_result last_read; /* The result of the session's last read. */
   struct lease leases[LEASES_MAX];
-  struct postponed_reply { /* See objects/damage.h. */
-    int64_t since_ns;      /* 0 if there is none */
+  struct choice_request question; /* The last one, if the client chooses its calls */
+  bool has_more;                  /* See struct choice. */
+  struct postponed_reply {        /* See objects/damage.h. */
+    int64_t since_ns;             /* 0 if there is none */
     struct reply reply;
     struct bytes value;
   } postponed;
@@ -88,11 +93,12 @@ struct session_queue {
 struct client_process {
   const struct client_options *options;
   uv_loop_t loop;
-  uv_timer_t stats_timer, pace_timer, end_timer, number_timer, round_timer;
+  uv_timer_t stats_timer, pace_timer, end_timer, number_timer, round_timer, rest_timer;
   uv_signal_t terminate, interrupt;
   uv_poll_t standard_input;
   struct bytes input; /* The incomplete last line of standard input. */
   struct generator *generator;
+  struct choices *choices; /* NULL unless the clients choose their calls */
   struct late_reads *late_reads;
   struct read_plan *plan;
   bool must_compare;             /* The final read has trial rounds first, and then waits for its command. */
@@ -104,6 +110,7 @@ struct client_process {
   struct client_session *sessions;
   size_t session_count;
   struct session_queue idle, numberless;
+  struct session_queue resting; /* Their clients have chosen no call, and are asked again after a pause. */
 
   int64_t lease_count;
   struct cold_lock cold_lock;
@@ -114,10 +121,12 @@ struct client_process {
   uint64_t next_number, numbers_end;
   int64_t process_count; /* Number of process numbers used so far. */
   bool reserving, duplicate_reported;
+  bool has_rested; /* Some client has had nothing to call. */
 
   int64_t start_ns, last_event_ns;
-  uint64_t started; /* Number of operations started. `busy` of them have not completed yet. */
-  size_t busy;
+  uint64_t started; /* Number of operations started */
+  size_t busy;      /* Number of sessions that wait for a response or a choice */
+  size_t choosing;  /* Those that wait for a choice */
   uint64_t ok, fail, info, paged_listings;
   uint64_t named_oks; /* Successes whose response named its node */
   int64_t last_ok_ns; /* Or the last checked refusal */
@@ -161,6 +170,8 @@ void sessions_close(struct client_process *process);
 void sessions_free(struct client_process *process);
 /* Records and sends an operation. Fails the process and returns false if the history cannot be written. */
 bool session_submit(struct client_session *session, const struct arguments *arguments);
+/* Returns the session's index in its adapter. */
+size_t session_client(const struct client_session *session);
 /* Starts as many operations as the rate, the operation limit and the idle sessions allow. */
 void sessions_start_due(struct client_process *process);
 /* Returns the timestamp for an invocation or completion that happens now. It is later than all earlier

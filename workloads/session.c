@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "workloads/chosen/choosing.h"
 #include "workloads/cold_lock.h"
 #include "workloads/final/final_read.h"
 #include "workloads/final/plan.h"
@@ -207,6 +208,10 @@ static uint64_t next_op_id(struct client_session *session) {
                           : (uint64_t)session->number << 32 | ++session->sequence;
 }
 
+size_t session_client(const struct client_session *session) {
+  return session->adapter == session->process->adapter ? session->index : 0;
+}
+
 bool session_submit(struct client_session *session, const struct arguments *arguments) {
   struct client_process *process = session->process;
   struct error error;
@@ -228,8 +233,7 @@ bool session_submit(struct client_session *session, const struct arguments *argu
   process->busy++;
   process->started++;
   if (session->adapter)
-    adapter_submit(session->adapter, session->adapter == process->adapter ? session->index : 0, request,
-                   on_answer, session);
+    adapter_submit(session->adapter, session_client(session), request, on_answer, session);
   else
     master_client_submit(reads && session->reader ? session->reader : session->client, request, on_answer,
                          session);
@@ -264,6 +268,13 @@ static struct arguments next_operation(struct client_session *session, bool fixe
   session->repeats = late != NULL;
   if (late)
     return *late;
+  const char *old_key = process->choices ? choices_old_key(process->choices) : NULL;
+  session->repeats = old_key != NULL;
+  if (old_key)
+    return (struct arguments){.kind = OPERATION_CALL,
+                              .role = CALL_READS,
+                              .function = text_of(CHOICE_FUNCTION),
+                              .key = text_of(old_key)};
   struct arguments drawn;
   if (!fixed && generator_cold_is_due(process->generator, session->index, process->last_event_ns) &&
       generator_next_cold(process->generator, session->index, process->last_event_ns, &drawn))
@@ -281,10 +292,12 @@ void sessions_start_due(struct client_process *process) {
   const uint64_t due = due_by_now(process);
   /* A load with a fixed number of operations ends without a final read, and must not depend on timing. */
   const bool fixed = process->options->operations > 0;
-  while (process->started < due && process->idle.first) {
+  while (process->started + process->choosing < due && process->idle.first) {
     struct client_session *session = session_queue_pop(&process->idle);
     const struct arguments drawn = next_operation(session, fixed);
-    if (!session_submit(session, &drawn))
+    if (process->choices && text_equal(drawn.function, text_of(CHOICE_FUNCTION)))
+      choosing_begin(session, &drawn);
+    else if (!session_submit(session, &drawn))
       return;
   }
   if (fixed && process->started >= (uint64_t)process->options->operations)
@@ -304,9 +317,14 @@ static void count(struct client_process *process, enum outcome outcome, int64_t 
   }
 }
 
+/* A model need not declare its reads, but the calls that a client chooses for the final read are reads. */
+static bool is_write(const struct client_session *session) {
+  return !session->question.is_final && workload_is_write(&session->request.args);
+}
+
 static void count_write(const struct client_session *session, const struct reply *reply, int64_t now_ns) {
   struct client_process *process = session->process;
-  if (!workload_is_write(&session->request.args))
+  if (!is_write(session))
     return;
   if (reply->outcome == OUTCOME_OK) {
     const size_t node = reply->named_node ?: reply->node;
@@ -338,7 +356,7 @@ static void count_refusal(const struct client_session *session, const struct rep
 static void count_read(struct client_session *session, const struct reply *reply, int64_t now_ns) {
   const struct client_process *process = session->process;
   const struct arguments *args = &session->request.args;
-  if (!session->adapter || workload_is_write(args) ||
+  if (!session->adapter || is_write(session) ||
       (reply->answer.code == ANSWER_UNSUPPORTED && !process->final_read))
     return;
   const bool prompt =
@@ -386,6 +404,8 @@ static void continue_load(struct client_session *session, const struct reply *re
   const struct arguments *args = &session->request.args;
   struct error error;
   read_plan_learn(process->plan, args, reply->outcome, &reply->answer);
+  if (process->choices)
+    choices_learn(process->choices, &session->question, args, reply->outcome, &reply->answer);
   if (!session->repeats) {
     generator_learn(process->generator, session->index, args, reply->outcome, &reply->answer);
     generator_leave_stuck_set(process->generator, session->index, args, reply->outcome, &reply->answer,
@@ -410,6 +430,15 @@ static void continue_load(struct client_session *session, const struct reply *re
   sessions_start_due(process);
 }
 
+static void refuse_own_call(const struct client_session *session, const struct reply *reply) {
+  struct error error;
+  error_set(
+      &error, ERR_BAD_INPUT,
+      "the client of n%d chose the function %s, and then answered that it is unsupported: implement it, or do not choose it",
+      (int)reply->node, session->request.args.function.data);
+  process_fail(session->process, EXIT_HARNESS, &error);
+}
+
 static void complete(struct client_session *session, const struct reply *given) {
   struct client_process *process = session->process;
   const int64_t now_ns = process_now_ns(process);
@@ -420,6 +449,8 @@ static void complete(struct client_session *session, const struct reply *given) 
   assert(session->busy);
   struct error error;
   lease_adjust_reply(session, reply);
+  if (process->choices)
+    reply->answer.code = choices_code_of(process->choices, reply->outcome, &reply->answer);
   history_writer_mark_final(process->writer, process->final_read && !final_read_still_waits(session, reply));
   if (write_completion(session, reply, now_ns, &error) != 0 || lease_settle(session, reply, &error) != 0 ||
       damage_record_listing(session, reply, &error) != 0) {
@@ -438,7 +469,9 @@ static void complete(struct client_session *session, const struct reply *given) 
   session->connected = reply->outcome != OUTCOME_INFO;
   if (reply->outcome == OUTCOME_INFO)
     session->process_number = 0;
-  if (process->final_read)
+  if (process->choices && reply->answer.code == ANSWER_UNSUPPORTED)
+    refuse_own_call(session, reply);
+  else if (process->final_read)
     final_read_answered(session, reply);
   else if (!cold_lock_answered(session, reply))
     continue_load(session, reply, now_ns);

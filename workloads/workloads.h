@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/base.h"
+#include "histories/declaration.h"
 #include "histories/histories.h"
 #include "systems/description.h"
 #include "workloads/availability.h"
@@ -134,7 +135,8 @@ static inline bool workload_knows_one_node(size_t client) {
 struct client_options {
   /* The system under test, reached through its own client; NULL for the reference master. */
   const struct system_description *system;
-  const char *const *addresses; /* See master_client_options.addresses. */
+  const struct declaration *declaration; /* Of the system's model-command, if that model is in use */
+  const char *const *addresses;          /* See master_client_options.addresses. */
   size_t address_count;
   const char *workload;
   const char *const *leave_out; /* See generator_options.leave_out. */

@@ -132,10 +132,9 @@ int consistency_check_model(struct consistency consistency, const char *model, s
                      consistency_name(consistency).text);
   if (traits->kind == OBJECT_BANK && consistency.level != CONSISTENCY_BALANCES &&
       consistency.level != CONSISTENCY_TOTALS)
-    return error_set(
-        error, ERR_BAD_INPUT,
-        "the level %s is not defined for the model bank; assay check has the levels balances and totals for it",
-        consistency_name(consistency).text);
+    return error_set(error, ERR_BAD_INPUT,
+                     "the level %s is not defined for the model bank; use the level balances or totals",
+                     consistency_name(consistency).text);
   if (traits->kind == OBJECT_IDS)
     return consistency.level == CONSISTENCY_UNIQUE_IDS
                ? 0
@@ -166,7 +165,7 @@ int consistency_check_model(struct consistency consistency, const char *model, s
 int consistency_check_models(struct consistency consistency, const struct words *models,
                              struct error *error) {
   for (size_t i = 0; i < models->count; i++)
-    if ((models->count == 1 || !family_of(model_traits(text_of(models->items[i])))->only_level) &&
+    if ((models->count == 1 || !model_own_level(model_traits(text_of(models->items[i])))) &&
         consistency_check_model(consistency, models->items[i], error) != 0)
       return ERR_BAD_INPUT;
   return 0;

@@ -47,7 +47,7 @@ struct consistency {
   "strict-serializable"
 #define CONSISTENCY_NAMES_OF_RUNS                                                                                             \
   "linearizable, stale:TIME, writes, ordered-sequential or sequential; for sets and counters eventual; for counters bounds; " \
-  "for logs log; for transactions " ISOLATION_NAMES
+  "for banks balances or totals; for logs log; for transactions " ISOLATION_NAMES
 #define CONSISTENCY_NAMES CONSISTENCY_NAMES_OF_RUNS "; for banks balances or totals; for ids unique-ids"
 #define STALE_BOUND_MAX_NS (86400 * NS_PER_S)
 

@@ -84,9 +84,11 @@ const struct model_entry model_table[MODEL_COUNT] = {
                                              {"delete", EFFECT_ANY, {MISMATCH}}),
                                    .kind = OBJECT_KEY, .returns_numbers = true, .runs = true,
                                    .final_reads = {"get"}},
-    [MODEL_ETCD] = {"etcd", FUNCTIONS({"range", EFFECT_NONE, {OF_REVISIONS}}, {"txn", EFFECT_ANY},
-                                      {"grant", EFFECT_ANY}, {"revoke", EFFECT_ANY},
-                                      {"compact", EFFECT_ANY, {OF_REVISIONS}})},
+    [MODEL_ETCD] = {"etcd",
+                    FUNCTIONS({"range", EFFECT_NONE, {OF_REVISIONS}}, {"txn", EFFECT_ANY},
+                              {"grant", EFFECT_ANY}, {"revoke", EFFECT_ANY},
+                              {"compact", EFFECT_ANY, {OF_REVISIONS}}),
+                    .is_one_object = true},
     [MODEL_S3] = {"s3",
                   FUNCTIONS({"get", EFFECT_NONE}, {"put", EFFECT_OVERWRITE}, {"delete", EFFECT_OVERWRITE},
                             {"cas", EFFECT_ANY, {MISMATCH}}, {"head", EFFECT_NONE}, {"list", EFFECT_NONE}),
@@ -95,9 +97,10 @@ const struct model_entry model_table[MODEL_COUNT] = {
     [MODEL_POSIX] = {"posix", of_posix, .kind = OBJECT_DIRECTORY, .runs = true,
                      .final_reads = {"readfile", "lstat"}},
     [MODEL_BANK] = {"bank", FUNCTIONS({"read", EFFECT_NONE}, {"transfer", EFFECT_BLIND}), .kind = OBJECT_BANK,
-                    .is_guessable = true},
+                    .is_guessable = true, .own_level = CONSISTENCY_BALANCES},
     [MODEL_UNIQUE_IDS] = {"unique-ids", FUNCTIONS({"generate", EFFECT_ANY}), .kind = OBJECT_IDS,
-                          .spans_keys = true, .is_guessable = true},
+                          .spans_keys = true, .is_guessable = true, .is_one_object = true,
+                          .own_level = CONSISTENCY_UNIQUE_IDS},
     [MODEL_LIST_APPEND] = {"list-append", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-list-append",
                            .family = TRANSACTION_FAMILY, .runs = true, .final_reads = {"txn"}},
     [MODEL_RW_REGISTER] = {"rw-register", FUNCTIONS({"txn", EFFECT_ANY}), .alias = "txn-rw-register",
@@ -125,11 +128,19 @@ enum model_id model_named(struct text name) {
 
 const struct model_entry *model_traits(struct text name) {
   static const struct model_entry file_system = {.family = FILE_SYSTEM_FAMILY},
-                                  other = {.family = OBJECT_FAMILY};
+                                  other = {.family = OBJECT_FAMILY},
+                                  program = {PROGRAM_MODEL_NAME, .family = OBJECT_FAMILY, .spans_keys = true};
+  if (is_spelled(name, PROGRAM_MODEL_NAME))
+    return &program;
   if (is_spelled(name, "fs"))
     return &file_system;
   const enum model_id model = model_named(name);
   return model < MODEL_COUNT ? &model_table[model] : &other;
+}
+
+bool model_is_chosen(const char *name) {
+  const struct model_entry *model = model_traits(text_of(name));
+  return model->name && !model->runs;
 }
 
 int model_function(const struct model_entry *model, struct text name) {

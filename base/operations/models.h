@@ -6,6 +6,7 @@
 #define ASSAY_BASE_OPERATIONS_MODELS_H
 
 #include "base/operations/families.h"
+#include "base/operations/operation.h"
 
 /* How a successful call affects the state, independent of the current state. */
 enum effect {
@@ -114,15 +115,17 @@ struct model_entry {
   bool spans_keys;      /* A call may use several of what look like keys, as a transfer does */
   bool needs_bursts;    /* It runs at such low rates that evenly spaced requests would never race */
   bool is_guessable;    /* Function names alone can select it */
-  bool runs;            /* `assay run` has a workload for it */
+  bool runs;            /* `assay run` has a workload for it. Otherwise the client chooses the calls. */
+  bool is_one_object;   /* Its rule holds across all keys, so a run records none */
   bool is_register;     /* Each key holds one value that a write replaces */
+  enum consistency_level own_level; /* Its default level, if it does not have the usual ones */
   /* The functions that can read an object after the load, in order of preference */
   const char *final_reads[FINAL_READS_MAX];
 };
 
 extern const struct model_entry model_table[MODEL_COUNT];
 
-/* The name of every model that a user's program implements. Only the command line can say which program. */
+/* The name of every model that a user's program implements. A history cannot say which program. */
 #define PROGRAM_MODEL_NAME "custom"
 
 /* Jepsen's workload with one write to each key. It selects the model rw-register. */
@@ -131,12 +134,30 @@ extern const struct model_entry model_table[MODEL_COUNT];
 /* Returns the model with this name or alias, or MODEL_COUNT. */
 enum model_id model_named(struct text name);
 
-/* Returns the row with this name or alias. The model fs and unknown names get a row that has only its family.
- */
+/* Returns the row with this name or alias. The model fs and unknown names get a row that has only its family,
+ * and PROGRAM_MODEL_NAME one that also has its name. */
 const struct model_entry *model_traits(struct text name);
 
 static inline const struct family_traits *family_of(const struct model_entry *model) {
   return &family_traits[model->family];
+}
+
+/* Returns true if the clients of a run choose the calls of the model with this name, which may be NULL. */
+bool model_is_chosen(const char *name);
+
+/* Returns true for a user's model. */
+static inline bool model_is_program(struct text name) {
+  return text_equal(name, text_of(PROGRAM_MODEL_NAME));
+}
+
+/* Returns false for locks and ids, which leave nothing for a final read. */
+static inline bool model_stores_data(const struct model_entry *model) {
+  return model->kind != OBJECT_LOCK && model->kind != OBJECT_IDS;
+}
+
+/* Returns the default level of a model that does not have the usual levels, or CONSISTENCY_UNSPECIFIED. */
+static inline enum consistency_level model_own_level(const struct model_entry *model) {
+  return model->own_level ?: family_of(model)->only_level;
 }
 
 /* Returns the index of a function in the model, or -1. */
@@ -154,6 +175,10 @@ bool is_model_error(struct text error);
 
 /* Returns true for a name, in any case, of a function that returns data, such as "read" or "dequeue". */
 bool function_answers(struct text function);
+/* The same for a call, whose role takes precedence over its name. */
+static inline bool call_answers(const struct arguments *call) {
+  return call->role == CALL_BY_NAME ? function_answers(call->function) : call->role == CALL_READS;
+}
 
 struct model_names {
   char text[400];

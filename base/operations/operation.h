@@ -200,20 +200,30 @@ static inline bool answer_is_observation(enum answer_code code) {
   return code > ANSWER_OK && code <= ANSWER_VERSION_MISMATCH;
 }
 
+/* The code of a call that failed with an error which a user's model declares. */
+#define ANSWER_DECLARED ANSWER_INVALID
+
 static inline bool answer_is_indefinite(enum answer_code code) {
   return code >= ANSWER_TIMEOUT && code <= ANSWER_OTHER;
 }
 
 enum inode_kind { INODE_DIRECTORY, INODE_FILE };
 
+#define FUNCTION_NAME_MAX 63 /* For the name of a function that a client chooses */
+
+/* Whether a call changes the system. A user's model declares that, because its function names mean nothing to
+ * Assay. */
+enum declared_role { CALL_BY_NAME, CALL_READS, CALL_WRITES };
+
 /* The arguments of an operation. Members that its kind does not use are zero. */
 struct arguments {
   enum operation_kind kind : 8;
-  bool parents;        /* for mkdir and create */
-  bool exist_ok;       /* for mkdir */
-  bool overwrite;      /* for create */
-  bool recursive;      /* for delete */
-  bool has_if_version; /* for set */
+  bool parents;                /* for mkdir and create */
+  bool exist_ok;               /* for mkdir */
+  bool overwrite;              /* for create */
+  bool recursive;              /* for delete */
+  bool has_if_version;         /* for set */
+  enum declared_role role : 8; /* for a call */
   union {
     struct text path;     /* for a rename, the source */
     struct text function; /* for a call, its name, such as "write" */
@@ -246,8 +256,8 @@ struct block_entry {
 };
 
 /* The result of an operation. For a call, only `code` and `value` are used. `value` then holds the result of
- * a successful call, or the error of one that failed (ANSWER_REFUSED) or has an unknown outcome
- * (ANSWER_OTHER). It is JSON text, absent for null. */
+ * a successful call, or the error of one that failed (ANSWER_REFUSED or ANSWER_DECLARED) or has an unknown
+ * outcome (ANSWER_OTHER). It is JSON text, absent for null. */
 struct answer {
   enum answer_code code;
   unsigned seen; /* bit set of enum answer_member */

@@ -36,6 +36,7 @@ const char *anomaly_name(enum anomaly anomaly) {
       [ANOMALY_MISSING_BALANCE] = "null balance",
       [ANOMALY_NEGATIVE_BALANCE] = "negative balance",
       [ANOMALY_DUPLICATE_ID] = "duplicate id",
+      [ANOMALY_REJECTED_CALL] = "rejected call",
       [ANOMALY_OFFSET_CONFLICT] = "two values at one offset",
       [ANOMALY_SKIPPED_ENTRY] = "skipped entry",
       [ANOMALY_REPEATED_POLL] = "poll that goes back",

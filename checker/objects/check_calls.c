@@ -208,7 +208,11 @@ static void explain_real_time(struct calls_check *check, const struct survey *su
     initial = INITIAL_KNOWN;
   check->result->anomaly =
       anomaly_name(minimises ? naming_apply(&check->objects, part, initial, &reason) : ANOMALY_NONE);
-  if (survey_find(survey, check->result->anomaly, NULL)) {
+  if (reason.class) {
+    check->result->anomaly = anomaly_name(ANOMALY_REJECTED_CALL);
+    check->result->phenomenon = reason.class;
+  }
+  if (survey_find(survey, check->result->anomaly, check->result->phenomenon)) {
     reason_free(&reason);
     return;
   }

@@ -6,9 +6,9 @@
 #ifndef ASSAY_CHECKER_OBJECTS_MODEL_H
 #define ASSAY_CHECKER_OBJECTS_MODEL_H
 
-#include "base/containers/words.h"
 #include "checker/common/hash.h"
 #include "checker/objects/atoms.h"
+#include "histories/declaration.h"
 
 /* What the result of a write says about the state before it. */
 enum report {
@@ -39,6 +39,7 @@ struct call {
   enum report report : 3;
   unsigned error : 3;   /* For a checked failure: the index in its function's `errors` */
   bool is_optional : 1; /* It succeeded, but the level allows that it had no effect. An order may omit it. */
+  bool reveals : 1; /* A read of a user's model that may change the model's state, and so has EFFECT_ANY */
   /* The remaining fields are private to the model and set by its decode() or prepare(). */
   bool watched : 1, leads : 1;
   bool shows_presence : 1; /* An S3 head or list that found an object, but does not say which */
@@ -146,13 +147,17 @@ enum contents {
   CONTENTS_STATE,     /* What write_state() writes; decode() validates it as the input of a setup call */
 };
 
+/* Why a user's model rejects a call. */
+struct rejection {
+  struct bytes why;  /* Empty if the model does not say */
+  const char *class; /* Lives as long as the process. NULL if the model does not say. */
+};
+
 struct object_model {
   /* The name and the functions. If there is no list, functions have EFFECT_ANY and are numbered in order of
    * appearance. */
   const struct model_entry *entry;
-  /* For a user's model: the functions that have EFFECT_NONE, and the errors that are checked, as JSON.
-   * Optional. */
-  const struct words *reads, *errors;
+  const struct declaration *declaration; /* For a user's model. Optional. */
   /* Indices in `functions`; `drain` is 0 if the model has no drain. A drain calls the function `drained`
    * until the object is empty and returns the list of results. It is expanded into those calls. A drain that
    * does not report its items becomes two calls of `drain` instead: one of unknown outcome that starts
@@ -214,6 +219,8 @@ struct object_model {
   void (*write_state)(const struct object_state *state, struct bytes *json);
   /* Appends a clause on why the result is impossible in this state. Optional; needs is_outdated(). */
   void (*describe_conflict)(struct object_state *state, const struct call *call, struct bytes *words);
+  /* Asks a user's model why the result is impossible in this state. Optional; needs write_state(). */
+  void (*give_reason)(const struct object_state *state, const struct call *call, struct rejection *rejection);
   /* Returns false if two calls use disjoint parts of the state. This makes a window smaller. Optional. */
   bool (*overlap)(const struct call *one, const struct call *other);
   /* Returns the call that wrote what `reader` returned, which a window should show, or NO_CALL. Optional. */
@@ -230,7 +237,7 @@ static inline bool model_needs_process(const struct object_model *model) {
 /* Returns true for a read or a checked failure, which the weaker levels relax. */
 static inline bool call_observes(const struct object_model *model, const struct call *call) {
   const struct function *functions = model->entry->functions;
-  return call->outcome == OUTCOME_FAIL ||
+  return call->outcome == OUTCOME_FAIL || call->reveals ||
          (functions ? functions[call->function].effect : call->effect) == EFFECT_NONE;
 }
 

@@ -32,17 +32,22 @@ static const struct object_model *const object_models[OBJECT_MODEL_COUNT] = {
 };
 
 bool model_checks_failure(const struct object_model *model, const struct operation *operation) {
-  for (size_t i = 0; model->errors && i < model->errors->count; i++)
-    if (canonical_equal(operation_output(operation), text_of(model->errors->items[i])))
-      return true;
+  if (model->declaration && declaration_has_error(model->declaration, operation_output(operation)))
+    return true;
   return model_checks_error(model->entry, operation->arguments->function, operation_output(operation));
 }
 
-static enum effect declared_effect(const struct object_model *model, struct text function) {
-  for (size_t i = 0; model->reads && i < model->reads->count; i++)
-    if (text_equal(function, text_of(model->reads->items[i])))
-      return EFFECT_NONE;
-  return EFFECT_ANY;
+static bool is_revealing(const struct object_model *model, const struct operation *operation) {
+  return model->declaration && words_have(&model->declaration->reveals, operation->arguments->function.data);
+}
+
+static enum effect declared_effect(const struct object_model *model, const struct operation *operation) {
+  /* Only a result can reveal something. */
+  if (is_revealing(model, operation))
+    return operation->outcome == OUTCOME_OK ? EFFECT_ANY : EFFECT_NONE;
+  return model->declaration && words_have(&model->declaration->reads, operation->arguments->function.data)
+             ? EFFECT_NONE
+             : EFFECT_ANY;
 }
 
 struct keyed_call {
@@ -144,7 +149,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
     return ERR_BAD_INPUT;
   if (content.expected.data)
     content.input = pair_of(&objects->atoms, content.expected, content.input);
-  const enum effect effect = known ? known[function].effect : declared_effect(objects->model, name);
+  const enum effect effect = known ? known[function].effect : declared_effect(objects->model, operation);
   const bool is_uncompared = consistency_is_invariant(objects->atoms.history->conventions.consistency) &&
                              objects->model->entry->kind != OBJECT_IDS &&
                              !function_forms[objects->known[function]].takes_value;
@@ -156,6 +161,7 @@ static int convert_operation(struct objects *objects, uint32_t position, const s
       .outcome = operation->outcome,
       .function = (uint16_t)function,
       .effect = effect,
+      .reveals = is_revealing(objects->model, operation),
       .client = client_of(objects, operation->process),
       .input = (is_uncompared ? atoms_add_verbatim : atoms_add)(&objects->atoms, content.input),
   };

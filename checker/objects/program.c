@@ -1,6 +1,8 @@
 #include "checker/objects/program.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "checker/common/example.h"
 #include "checker/objects/check_calls.h"
@@ -9,6 +11,7 @@
 #include "histories/jscan.h"
 
 #define WARNED_ERRORS_MAX 5u
+#define CLASS_SIZE_MAX 48u
 #define ENTRY_BYTES 100u /* Estimated memory of a cached transition, or of a state without its text */
 
 struct cached_transition {
@@ -20,7 +23,7 @@ struct program_model {
   struct object_model model;
   const struct model_program *program;
   const struct history *history;
-  struct words reads, errors;
+  struct declaration declaration;
   /* The states, starting with the initial one. They are compared as text, because the order of an object's
    * members may matter to the program. */
   struct text_table states;
@@ -43,44 +46,81 @@ static uint32_t add_state(struct program_model *own, struct text json) {
   return state;
 }
 
-/* ---- The first line ---- */
+struct line_excerpt {
+  char text[240];
+};
 
-/* Returns false unless `list` is absent or a list. Function names must be strings, and are unescaped. */
-static bool take_list(struct text list, bool are_names, struct words *words) {
-  struct jscan json = list.data ? jscan_make(list.data, list.size) : jscan_make("[]", 2);
-  struct bytes name = {0};
-  jscan_begin_array(&json);
-  for (struct text item; jscan_next_element(&json) && jscan_skip(&json, &item);) {
-    if (are_names && *item.data != '"')
-      jscan_fail(&json, "not a name");
-    bytes_clear(&name);
-    canonical_append(item, &name);
-    item = are_names ? without_quotes(text_of_bytes(&name)) : item;
-    words_add(words, "%.*s", (int)item.size, item.data);
-  }
-  bytes_free(&name);
-  return !json.problem;
+/* Returns the beginning of a line of the program, for a message. */
+static struct line_excerpt line_excerpt(struct text line) {
+  struct line_excerpt excerpt;
+  struct bytes text = {0};
+  const size_t most = sizeof excerpt.text - sizeof "…";
+  bytes_append_shown(&text, line.data, line.size);
+  size_t size = text.size < most ? text.size : most;
+  while (size < text.size && (text.data[size] & 0xC0) == 0x80)
+    size--;
+  snprintf(excerpt.text, sizeof excerpt.text, "%.*s%s", (int)size, size > 0 ? (const char *)text.data : "",
+           size < text.size ? "…" : "");
+  bytes_free(&text);
+  return excerpt;
 }
 
-static int read_declaration(struct program_model *own, struct error *error) {
-  enum { INITIAL, READS, ERRORS, BY_PROCESS, MEMBERS };
-  static const char *const names[MEMBERS] = {"initial", "reads", "errors", "by_process"};
-  struct text line, found[MEMBERS];
+/* ---- The first line ---- */
+
+enum { INITIAL, BY_PROCESS, FIRST_MEMBERS };
+
+/* Unknown members are ignored, but with "error" for "errors" no failure would be checked. */
+static int refuse_misspelling(struct text line, struct error *error) {
+  static const char *const names[] = {"reads", "reveals", "errors", "by_process"};
+  struct jscan json = jscan_make(line.data, line.size);
+  struct jscan_string member;
+  jscan_begin_object(&json);
+  while (jscan_next_member(&json, &member) && jscan_skip(&json, NULL)) {
+    const struct excerpt given = excerpt_of(member.raw);
+    struct name_guess guess = {.given = given.text};
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+      name_guess_try(&guess, names[i]);
+    if (guess.nearest && strcmp(guess.nearest, given.text) != 0)
+      return error_set(error, ERR_BAD_INPUT,
+                       "the model's first line has the member \"%s\"; did you mean \"%s\"?", given.text,
+                       guess.nearest);
+  }
+  return 0;
+}
+
+/* `found` points into the line, and is valid until the next exchange. */
+static int read_first_line(const struct model_program *program, struct declaration *declaration,
+                           struct text found[FIRST_MEMBERS], struct error *error) {
+  static const char *const names[FIRST_MEMBERS] = {"initial", "by_process"};
+  struct text line;
   struct error why;
-  if (own->program->exchange(own->program->context, (struct text){0}, &line, &why) != 0)
+  if (program->exchange(program->context, (struct text){0}, &line, &why) != 0)
     return error_set(
         error, why.code,
         "%s; it must first print a line such as {\"initial\":0}; see docs/how-to/write-a-model.md",
         why.message);
-  if (!jscan_members(line, names, MEMBERS, found) || !found[INITIAL].data ||
-      !take_list(found[READS], true, &own->reads) || !take_list(found[ERRORS], false, &own->errors) ||
-      (found[BY_PROCESS].data && !spells_flag(found[BY_PROCESS])))
+  if (!jscan_some_members(line, names, FIRST_MEMBERS, found) || !found[INITIAL].data ||
+      !declaration_parse(line, declaration) || (found[BY_PROCESS].data && !spells_flag(found[BY_PROCESS])))
     return error_set(
         error, ERR_BAD_INPUT,
-        "the model's first line is '%s'; it must be a JSON object with \"initial\", and may also have only the lists "
-        "\"reads\" and \"errors\" and the flag \"by_process\"; see docs/how-to/write-a-model.md",
-        excerpt_of(line).text);
-  if (consistency_is_weak(own->history->conventions.consistency) && own->reads.count == 0)
+        "the model's first line is '%s'; it must be a JSON object with \"initial\", and may have the lists "
+        "\"reads\", \"reveals\" and \"errors\" and the flag \"by_process\"; see docs/how-to/write-a-model.md",
+        line_excerpt(line).text);
+  return refuse_misspelling(line, error);
+}
+
+int model_program_declare(const struct model_program *program, struct declaration *declaration,
+                          struct error *error) {
+  struct text found[FIRST_MEMBERS];
+  return read_first_line(program, declaration, found, error);
+}
+
+static int read_declaration(struct program_model *own, struct error *error) {
+  struct text found[FIRST_MEMBERS];
+  const int status = read_first_line(own->program, &own->declaration, found, error);
+  if (status != 0)
+    return status;
+  if (consistency_is_weak(own->history->conventions.consistency) && !declaration_has_reads(&own->declaration))
     return error_set(
         error, ERR_BAD_INPUT,
         "the level %s relaxes reads, and the model declares none; list them under \"reads\" in its first line",
@@ -111,42 +151,55 @@ static void write_request(struct program_model *own, const struct atoms *atoms, 
   bytes_append_format(out, ",\"state\":%s}\n", own->states.texts[state].data);
 }
 
+enum { OK, STATE, WHY, CLASS, MEMBERS };
+
+/* A class goes into file names and lists of known findings, where a colon separates it from its title. */
+static bool is_class(struct text json) {
+  static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 _.-";
+  const struct text name = without_quotes(json);
+  return *json.data == '"' && name.size > 0 && name.size <= CLASS_SIZE_MAX &&
+         strspn(name.data, allowed) == name.size;
+}
+
 /* Replaces `*state` with the next state, or with NONE if the call is not allowed. */
 static int read_response(struct program_model *own, struct text line, const struct call *call,
-                         uint32_t *state, struct error *error) {
-  enum { OK, STATE, MEMBERS };
-  static const char *const names[MEMBERS] = {"ok", "state"};
-  struct text found[MEMBERS];
-  if (!jscan_members(line, names, MEMBERS, found) || !spells_flag(found[OK]))
+                         uint32_t *state, struct text found[MEMBERS], struct error *error) {
+  static const char *const names[MEMBERS] = {"ok", "state", "why", "class"};
+  if (!jscan_some_members(line, names, MEMBERS, found) || !spells_flag(found[OK]))
     return error_set(
         error, ERR_BAD_INPUT,
         "the model answered '%s'; it must answer {\"ok\":true,\"state\":…} or {\"ok\":false}, and print anything else to standard error",
-        excerpt_of(line).text);
+        line_excerpt(line).text);
+  if (!spells_null(found[CLASS]) && !is_class(found[CLASS]))
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the model answered '%s'; \"class\" must be a name of at most %u letters, digits, spaces, '_', '.' and '-'; put details into \"why\"",
+        line_excerpt(line).text, CLASS_SIZE_MAX);
   if (*found[OK].data == 'f')
     *state = NONE;
-  else if (call->effect != EFFECT_NONE && !found[STATE].data)
+  else if (call->effect != EFFECT_NONE && !call->reveals && !found[STATE].data)
     return error_set(
         error, ERR_BAD_INPUT,
         "the model allowed a call without giving the next \"state\"; only reads and failures may omit it");
-  else if (call->effect != EFFECT_NONE)
+  else if (call->effect != EFFECT_NONE && found[STATE].data)
     *state = add_state(own, found[STATE]);
   else if (found[STATE].data && !canonical_equal(found[STATE], own->states.texts[*state]))
-    return error_set(error, ERR_BAD_INPUT, "the model changed the state to %s in %s",
-                     excerpt_of(found[STATE]).text,
-                     call->outcome == OUTCOME_FAIL
-                         ? "a failed call; record such a call as ok, with the error as its result"
-                         : "a read; remove the function from \"reads\"");
+    return error_set(
+        error, ERR_BAD_INPUT, "the model changed the state to %s in %s", excerpt_of(found[STATE]).text,
+        call->outcome == OUTCOME_FAIL
+            ? "a failed call; record such a call as ok, with the error as its result"
+            : "a read; move the function from \"reads\" to \"reveals\" if it only shows what the server chose, or else remove it");
   return 0;
 }
 
-/* Returns false if the program fails. */
+/* Returns false if the program fails. `found` is valid until the next exchange. */
 static bool ask(struct program_model *own, const struct atoms *atoms, const struct call *call,
-                uint32_t *state) {
+                uint32_t *state, struct text found[MEMBERS]) {
   struct text line;
   struct error why;
   write_request(own, atoms, *state, call);
   if (own->program->exchange(own->program->context, text_of_bytes(&own->request), &line, &why) == 0 &&
-      read_response(own, line, call, state, &why) == 0)
+      read_response(own, line, call, state, found, &why) == 0)
     return true;
   error_set(&own->failure, why.code, "index %" PRIu64 ": %s; the request was %.*s",
             own->history->operations[call->operation].invoke_index, why.message, (int)own->request.size - 1,
@@ -167,8 +220,9 @@ static const struct cached_transition *find_transition(const struct object_state
   struct cached_transition *transition = hashes_find(&own->transitions, sizeof *transition, key);
   if (transition)
     return transition;
+  struct text found[MEMBERS];
   if (own->failure.code != 0 || own->used_bytes > own->memory_limit ||
-      time_running_ns() > state->budget->deadline_ns || !ask(own, state->atoms, call, &next))
+      time_running_ns() > state->budget->deadline_ns || !ask(own, state->atoms, call, &next, found))
     return NULL;
   bool is_new;
   transition = hashes_add(&own->transitions, sizeof *transition, key, &is_new);
@@ -211,6 +265,37 @@ static void write_state(const struct object_state *state, struct bytes *json) {
   bytes_append(json, text.data, text.size);
 }
 
+/* ---- Reasons ---- */
+
+/* Results refer to their names as to static ones, and may outlive the check. */
+static const char *keep_class(struct text name) {
+  static struct words classes;
+  for (size_t i = 0; i < classes.count; i++)
+    if (text_equal(name, text_of(classes.items[i])))
+      return classes.items[i];
+  words_add(&classes, "%.*s", (int)name.size, name.data);
+  return classes.items[classes.count - 1];
+}
+
+/* The search rejects millions of calls, so their reasons are not cached, and the program is asked again. */
+static void give_reason(const struct object_state *state, const struct call *call,
+                        struct rejection *rejection) {
+  struct program_model *own = model_of(state);
+  uint32_t next = *(const uint32_t *)state->memory;
+  struct text found[MEMBERS];
+  if (own->failure.code != 0 || !ask(own, state->atoms, call, &next, found) || next != NONE)
+    return;
+  if (!spells_null(found[CLASS]))
+    rejection->class = keep_class(without_quotes(found[CLASS]));
+  if (spells_null(found[WHY]))
+    return;
+  struct bytes canonical = {0};
+  canonical_append(found[WHY], &canonical);
+  const struct text why = *found[WHY].data == '"' ? without_quotes(text_of_bytes(&canonical)) : found[WHY];
+  bytes_append_shown(&rejection->why, why.data, why.size);
+  bytes_free(&canonical);
+}
+
 /* ---- Checking ---- */
 
 /* The reader of records does not know the model's errors, and takes them for unknown outcomes. */
@@ -246,12 +331,14 @@ static void warn_of_failures(const struct program_model *own, struct warnings *w
 /* A model that declares reads needs them, unless another call returned something that it can check. */
 static void warn_of_no_read(const struct program_model *own, struct warnings *warnings) {
   const struct history *history = own->history;
-  if (own->reads.count == 0 || history->conventions.consistency.level == CONSISTENCY_WRITES)
+  if (!declaration_has_reads(&own->declaration) ||
+      history->conventions.consistency.level == CONSISTENCY_WRITES)
     return;
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
     const struct text result = operation_output(at);
     const bool has_result = !spells_null(result) && !text_equal(result, operation_input(at));
-    if (at->outcome == OUTCOME_OK && (has_result || words_have(&own->reads, at->arguments->function.data)))
+    if (at->outcome == OUTCOME_OK &&
+        (has_result || declaration_role(&own->declaration, at->arguments->function.data) == CALL_READS))
       return;
     if (at->outcome == OUTCOME_FAIL && model_checks_failure(&own->model, at))
       return;
@@ -262,22 +349,21 @@ static void warn_of_no_read(const struct program_model *own, struct warnings *wa
 
 int check_with_program(const struct history *history, const struct check_options *options,
                        struct check_result *result, struct error *error) {
-  static const struct model_entry entry = {.name = PROGRAM_MODEL_NAME, .spans_keys = true};
   if (history->objection)
     return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   struct program_model own = {.program = options->program,
                               .history = history,
                               .texts = history_new(),
                               .memory_limit = options->memory_budget / 2};
-  own.model = (struct object_model){.entry = &entry,
-                                    .reads = &own.reads,
-                                    .errors = &own.errors,
+  own.model = (struct object_model){.entry = model_traits(text_of(PROGRAM_MODEL_NAME)),
+                                    .declaration = &own.declaration,
                                     .contents = CONTENTS_STATE,
                                     .compared = sizeof(uint32_t),
                                     .accumulates = true,
                                     .begin = begin,
                                     .apply = apply,
-                                    .write_state = write_state};
+                                    .write_state = write_state,
+                                    .give_reason = give_reason};
   struct check_options with_model = *options;
   with_model.object_model = &own.model;
   with_model.memory_budget -= own.memory_limit;
@@ -301,7 +387,6 @@ int check_with_program(const struct history *history, const struct check_options
   hash_table_free(&own.transitions, sizeof(struct cached_transition));
   text_table_free(&own.states);
   history_free(own.texts);
-  words_free(&own.errors);
-  words_free(&own.reads);
+  declaration_free(&own.declaration);
   return status;
 }

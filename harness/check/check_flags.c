@@ -1,5 +1,7 @@
 #include "harness/check/check_flags.h"
 
+#include "harness/check/run_model.h"
+
 struct check_flags check_flags_default(void) {
   return (struct check_flags){.options = {.minimise = true, .weaker_budget_ns = WEAKER_BUDGET_NS},
                               .threads = processor_count(),
@@ -24,6 +26,7 @@ void check_flags_declare(struct check_flags *flags, struct flag *all) {
        "check up to N independent parts of a history in parallel (default: one per processor)", 1, 1000},
       {"ignore-hints", FLAG_BOOL, &flags->options.ignore_hints, NULL,
        "do not use the commit indices that the system reported to find an order", 0, 0},
+      TRUST_MODEL_FLAG(&flags->trusts),
   };
   static_assert(ARRAY_SIZE(own) + HISTORY_FLAGS == CHECK_FLAGS, "callers reserve CHECK_FLAGS definitions");
   memcpy(all, own, sizeof own);

@@ -5,13 +5,14 @@
 #include "checker/checker.h"
 #include "histories/history_flags.h"
 
-#define CHECK_FLAGS (6u + HISTORY_FLAGS)
+#define CHECK_FLAGS (7u + HISTORY_FLAGS)
 
 struct check_flags {
   struct history_flags history;
   struct check_options options; /* Complete after check_flags_take() */
   int64_t memory_budget, threads;
   const char *engine;
+  bool trusts; /* See run_model.h. */
 };
 
 struct check_flags check_flags_default(void);

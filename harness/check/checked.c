@@ -10,7 +10,7 @@
 #include "harness/check/explanation.h"
 #include "harness/check/losses/losses.h"
 #include "harness/check/losses/marked.h"
-#include "harness/check/model_process.h"
+#include "harness/check/run_model.h"
 #include "harness/common/document.h"
 #include "harness/store/result.h"
 #include "harness/store/store.h"
@@ -45,13 +45,20 @@ static void demand_answers(const struct history *history, struct check_result *r
   bytes_free(&why);
 }
 
-/* Prefixes an error with the path. */
-static int decide(struct checked *checked, const struct history_flags *flags,
+/* Prefixes an error with the path. The history and the counterexample of a run use the run's model, unless a
+ * flag names one. */
+static int decide(struct checked *checked, const struct check_flags *flags,
                   const struct check_options *options, struct error *error) {
   struct error own = {0};
-  const int status = flags->model_command
-                         ? model_process_check(flags, checked->history, options, &checked->result, &own)
-                         : check_history(checked->history, options, &checked->result, &own);
+  struct run_model model = {{flags->history.model_command, .timeout_ns = flags->history.model_timeout_ns}};
+  int status = 0;
+  if (!model.command.command && model_is_program(checked->history->model)) {
+    char *run = checked_sibling_path(checked->path, ".");
+    status = run_model_find(run, flags->trusts, &model, &own);
+    free(run);
+  }
+  status = status ?: model_process_check(&model.command, checked->history, options, &checked->result, &own);
+  run_model_free(&model);
   return status == 0 ? 0 : error_set(error, status, "%s: %s", checked->path, own.message);
 }
 
@@ -122,8 +129,11 @@ void checked_add_counts(json_t *object, const struct check_result *result) {
 void checked_add_isolation(json_t *object, const struct check_result *result) {
   static const char *const verdicts[] = {
       [GUARANTEE_UNDECIDED] = "unknown", [GUARANTEE_HOLDS] = "valid", [GUARANTEE_FAILS] = "invalid"};
-  if (!consistency_is_of_transactions(result->consistency))
+  if (!consistency_is_of_transactions(result->consistency)) {
+    if (result->phenomenon) /* A user's model has given a class. */
+      json_object_set_new(object, "phenomenon", json_string(result->phenomenon));
     return;
+  }
   json_t *levels = json_object(), *strongest = json_array(), *cycle = json_array();
   for (int i = 0; i < TRANSACTION_LEVELS; i++) {
     const int rank =
@@ -316,7 +326,7 @@ static void judge_torn_end(const char *program, struct checked *checked, const s
   other_flags.options.weaker_budget_ns = 0;
   const bool is_decided =
       read_within_budgets(program, &other_flags, other.path, &other.history, &options, &error) == 0 &&
-      decide(&other, &flags->history, &options, &error) == 0;
+      decide(&other, flags, &options, &error) == 0;
   if (is_decided)
     marked_reads_judge(other.history, initial_of(other.history, &flags->history), true, &other.result);
   if (is_decided && result->verdict == VERDICT_VALID && other.result.verdict == VERDICT_INVALID) {
@@ -352,7 +362,7 @@ int checked_read(const char *program, const char *argument, const char *path, co
     return status;
   struct warnings all = {0};
   warnings_add_all(&all, &checked->history->warnings, NULL);
-  status = decide(checked, &flags->history, &options, error);
+  status = decide(checked, flags, &options, error);
   if (status == 0) {
     judge_torn_end(program, checked, flags);
     checked->outcomes = outcomes_count(checked->history, model_of(checked));

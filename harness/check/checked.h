@@ -45,7 +45,8 @@ json_t *checked_add_basis(json_t *object, const struct history *history, const s
 json_t *checked_weaker(const struct check_result *result);
 /* Adds the member "invariants" at the levels that have it. */
 void checked_add_counts(json_t *object, const struct check_result *result);
-/* For a result on transactions, adds the members `phenomenon`, `cycle`, `levels` and `strongest`. */
+/* For a result on transactions, adds the members `phenomenon`, `cycle`, `levels` and `strongest`. A user's
+ * model may give the first of them. */
 void checked_add_isolation(json_t *object, const struct check_result *result);
 
 /* Tracks the etcd client files that were checked one by one, in order to warn the user. Each client of an

@@ -63,13 +63,20 @@ static int follow(struct recheck *recheck, struct error *error) {
 
 int follow_command(int argc, char **argv) {
   int64_t memory_budget = 0;
-  const char *level = "linearizable";
+  const char *level = "linearizable", *initial = NULL;
+  struct model_command model = {0};
   const struct flag flags[] = {
       {"consistency", FLAG_STRING, &level, "LEVEL",
        "the guarantee: " CONSISTENCY_NAMES " (default linearizable)", 0, 0},
       {"memory-budget", FLAG_SIZE, &memory_budget, "SIZE",
        "leave a history that needs more memory than this to the final check (default: a quarter of the memory)",
        1 << 20, 1e15},
+      {"initial", FLAG_STRING, &initial, "JSON", "initial value of each key", 0, 0},
+      {"model-command", FLAG_STRING, &model.command, "COMMAND", "the program of your own model", 0, 0},
+      {"model-directory", FLAG_STRING, &model.directory, "DIR", "where that program runs (default: here)", 0,
+       0},
+      {"model-timeout", FLAG_DURATION, &model.timeout_ns, "TIME",
+       "time limit for each of its answers (default 10s)", 1e6, 86400e9},
   };
   const struct flag_set set = {
       .program = "assay follow",
@@ -98,6 +105,8 @@ int follow_command(int argc, char **argv) {
   struct recheck recheck = {.paths = argv + 1,
                             .count = (size_t)count,
                             .consistency = consistency,
+                            .model = model,
+                            .initial = initial,
                             .memory_budget = (uint64_t)memory_budget ?: memory_limit() / 4,
                             .written_ns = xcalloc((size_t)count, sizeof(int64_t)),
                             .verdict = VERDICT_VALID};

@@ -22,6 +22,7 @@ struct model_process {
   /* Pipes. The reading end of `input` stays open here, so that writing to a dead model raises no SIGPIPE. */
   int input[2], output[2];
   int64_t timeout_ns;
+  const char *timeout_name; /* What the user can raise */
   struct bytes received;
   struct bytes declaration; /* Its first line, which each reading of the history asks for */
 };
@@ -77,10 +78,9 @@ static int exchange(void *context, struct text request, struct text *response, s
     return 0;
   const int status = transfer(model, &request, time_running_ns() + model->timeout_ns);
   if (status == ERR_TIMEOUT)
-    return error_set(
-        error, status,
-        "the model printed no line within %g s; flush its output after each line, or raise --model-timeout",
-        (double)model->timeout_ns / (double)NS_PER_S);
+    return error_set(error, status,
+                     "the model printed no line within %g s; flush its output after each line, or raise %s",
+                     (double)model->timeout_ns / (double)NS_PER_S, model->timeout_name);
   if (status == ERR_BUDGET)
     return error_set(error, ERR_BAD_INPUT,
                      "the model printed a line of more than %u MiB; keep its state smaller", LINE_MAX_MIB);
@@ -119,17 +119,29 @@ static void replace_stop_handlers(void (*old)(int), void (*new)(int)) {
       signal(numbers[i], new);
 }
 
-static int start(struct model_process *model, const char *command, struct error *error) {
+/* Call stop() even after an error. */
+static int start(struct model_process *model, const struct model_command *command, struct error *error) {
+  *model = (struct model_process){.input = {-1, -1},
+                                  .output = {-1, -1},
+                                  .timeout_ns = command->timeout_ns ?: TIMEOUT_NS,
+                                  .timeout_name = command->directory ? "time-scale in the description"
+                                                                     : "--model-timeout"};
   if (pipe2(model->input, O_CLOEXEC) != 0 || pipe2(model->output, O_CLOEXEC) != 0 ||
       fcntl(model->input[1], F_SETFL, O_NONBLOCK) != 0)
     return error_set(error, ERR_IO, "cannot create a pipe for the model: %s", strerror(errno));
-  const char *const arguments[] = {"sh", "-c", command, NULL};
-  const struct spawn_options options = {(char *const *)(uintptr_t)arguments, "/bin/sh",
-                                        .streams = {model->input[0], model->output[1], SPAWN_INHERIT},
-                                        .group = SPAWN_NEW_GROUP};
+  const int log =
+      command->log ? open(command->log, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0666) : -1;
+  const char *const arguments[] = {"sh", "-c", command->command, NULL};
+  const struct spawn_options options = {
+      (char *const *)(uintptr_t)arguments, "/bin/sh", command->directory,
+      .streams = {model->input[0], model->output[1], log >= 0 ? log : SPAWN_INHERIT},
+      .group = SPAWN_NEW_GROUP};
   const int problem = spawn_program(&options, &model->pid);
+  if (log >= 0)
+    close(log);
   if (problem != 0)
-    return error_set(error, ERR_IO, "cannot start /bin/sh for the model: %s", strerror(problem));
+    return error_set(error, ERR_IO, "cannot start /bin/sh for the model in %s: %s", command->directory ?: ".",
+                     strerror(problem));
   close(model->output[1]);
   model->output[1] = -1;
   running_group = model->pid;
@@ -151,19 +163,39 @@ static void stop(struct model_process *model) {
   bytes_free(&model->declaration);
 }
 
-int model_process_check(const struct history_flags *flags, const struct history *history,
+struct model_command model_command_of(const struct system_description *system) {
+  if (!model_is_program(text_of(system->model)))
+    return (struct model_command){0};
+  return (struct model_command){system->model_command, system->directory,
+                                system_scale_ns(system, TIMEOUT_NS)};
+}
+
+int model_process_check(const struct model_command *command, const struct history *history,
                         const struct check_options *options, struct check_result *result,
                         struct error *error) {
-  struct model_process model = {
-      .input = {-1, -1}, .output = {-1, -1}, .timeout_ns = flags->model_timeout_ns ?: TIMEOUT_NS};
+  if (!command->command)
+    return check_history(history, options, result, error);
+  struct model_process model;
   struct check_options with_program = *options;
   with_program.program = &(struct model_program){exchange, &model};
   *result = (struct check_result){0};
-  int status = start(&model, flags->model_command, error);
+  int status = start(&model, command, error);
   if (status == 0)
     status = check_history(history, &with_program, result, error) ?: expect_no_more(&model, error);
   if (status != 0)
     check_result_free(result);
+  stop(&model);
+  return status;
+}
+
+int model_process_declare(const struct model_command *command, struct declaration *declaration,
+                          struct error *error) {
+  if (!command->command)
+    return 0;
+  struct model_process model;
+  const int status =
+      start(&model, command, error)
+          ?: model_program_declare(&(struct model_program){exchange, &model}, declaration, error);
   stop(&model);
   return status;
 }

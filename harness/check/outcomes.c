@@ -44,7 +44,7 @@ static const struct function_slot *slot_of(struct counting *counting, const stru
                          known == FUNCTION_OTHER || has_word(" dequeue pop ", text);
   ARRAY_MAKE_ROOM(outcomes->functions, outcomes->count, outcomes->capacity);
   outcomes->functions[outcomes->count++] = (struct function_outcomes){
-      text, .is_read = is_call ? function_answers(text) : !operation_is_mutation(arguments->kind)};
+      text, .is_read = is_call ? call_answers(arguments) : !operation_is_mutation(arguments->kind)};
   slot->position = outcomes->count;
   return slot;
 }

@@ -125,9 +125,10 @@ static int check_until(struct recheck *recheck, int64_t until_ns, struct culprit
                                             BUDGET_NS + BUDGET_READS * (time_running_ns() - began_ns),
                                         .memory_budget = read_budget_memory_left(&budget),
                                         .threads = 1,
+                                        .initial = recheck->initial,
                                         .minimise = true};
   struct check_result result = {0};
-  status = check_history(history, &options, &result, error);
+  status = model_process_check(&recheck->model, history, &options, &result, error);
   if (status == 0) {
     /* At the level eventual, a run is vacuous until its final read. */
     recheck->verdict = result.verdict == VERDICT_VACUOUS ? VERDICT_VALID : result.verdict;

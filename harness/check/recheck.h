@@ -3,13 +3,15 @@
 #ifndef ASSAY_HARNESS_CHECK_RECHECK_H
 #define ASSAY_HARNESS_CHECK_RECHECK_H
 
-#include "checker/checker.h"
+#include "harness/check/model_process.h"
 
 struct recheck {
   char *const *paths;
   size_t count;
   struct consistency consistency;
   uint64_t memory_budget;
+  struct model_command model;
+  const char *initial; /* As in struct check_options */
   /* For each file: the time up to which it is complete; INT64_MAX once its writer has exited */
   int64_t *written_ns;
   int64_t due_ns;        /* The next check waits until all files are complete up to this time. */

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "harness/campaign/search/rotation.h"
+#include "harness/check/run_model.h"
 #include "harness/common/help_texts.h"
 #include "harness/judge/evidence.h"
 #include "harness/judge/situations/situations.h"
@@ -12,10 +13,10 @@
 #include "harness/store/store.h"
 
 struct judge_settings {
-  const char *store, *run;
+  const char *store, *run, *model_command;
   int64_t time_budget_ns, memory_budget;
   struct flag_list allowed;
-  bool json, verbose;
+  bool json, verbose, trusts;
 };
 
 static int add_allowed(const struct flag_list *allowed, struct stored_run *stored, struct error *error) {
@@ -32,6 +33,20 @@ static int add_allowed(const struct flag_list *allowed, struct stored_run *store
   for (size_t i = 0; i < allowed->count && own->count < FLAG_LIST_MAX; i++)
     own->items[own->count++] = allowed->items[i];
   return status ?: settings_resolve_names(settings, error);
+}
+
+/* Gives the stored system the program of its model, if it has one. */
+static int take_model(const struct judge_settings *settings, struct stored_run *stored,
+                      struct run_model *model, struct error *error) {
+  if (!model_is_program(text_of(stored->system.model)))
+    return settings->model_command ? error_set(error, ERR_BAD_INPUT,
+                                               "--model-command: the run has a built-in model; omit the flag")
+                                   : 0;
+  const int status =
+      settings->model_command ? 0 : run_model_find(stored->evidence.run, settings->trusts, model, error);
+  stored->system.model_command = (char *)(settings->model_command ?: model->command.command);
+  stored->system.directory = model->directory;
+  return status;
 }
 
 /* A stored verdict is a record of the run's own flags, so only a run without one gets the new result. */
@@ -53,7 +68,8 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
             evidence->unrepeatable ? "without " STORE_EVIDENCE : "read-only");
   if (masking_adopt(evidence->run, error) != 0)
     return ERR_IO;
-  json_t *result = analyse(evidence, is_open && can_store && settings->allowed.count == 0);
+  json_t *result =
+      analyse(evidence, is_open && can_store && settings->allowed.count == 0 && !settings->model_command);
   const int exit_code = verdict_result_exit_code(result);
   if (!is_open && result_verdict(result) != before)
     fprintf(stderr, "assay judge: warning: the stored verdict is %s, and stays so\n",
@@ -68,8 +84,10 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
 static int judge(void *context, struct error *error) {
   const struct judge_settings *settings = context;
   struct stored_run stored = {0};
+  struct run_model model = {0};
   char *run = NULL;
-  const int status = store_run_find(settings->store, settings->run, &run, error) ?: evidence_load(run, &stored, error) ?: judge_loaded(settings, &stored, error);
+  const int status = store_run_find(settings->store, settings->run, &run, error) ?: evidence_load(run, &stored, error) ?: take_model(settings, &stored, &model, error) ?: judge_loaded(settings, &stored, error);
+  run_model_free(&model);
   evidence_free(&stored);
   free(run);
   return status;
@@ -84,6 +102,9 @@ int judge_command(int argc, char **argv) {
        "memory limit for the checker (default: the run's)", 1 << 20, 1e15},
       {"verbose", FLAG_BOOL, &settings.verbose, NULL, "print the tables and all advice, even after a pass", 0,
        0},
+      {"model-command", FLAG_STRING, &settings.model_command, "COMMAND",
+       "use this program instead of the run's own model, and store nothing", 0, 0},
+      TRUST_MODEL_FLAG(&settings.trusts),
       ALLOW_FLAG(&settings.allowed),
       RUNS_FLAG(&settings.store),
       JSON_FLAG(&settings.json),

@@ -168,6 +168,13 @@ static int choose_consistency(struct settings *s, struct error *error) {
                       : consistency_check_model(s->consistency, locks_files ? "posix" : model, error)) != 0))
     return ERR_BAD_INPUT;
   s->consistency = settings_level_of(s, model);
+  for (size_t i = 0; s->consistency.level == CONSISTENCY_WRITES && i < system->models.count; i++)
+    if (model_is_chosen(system->models.items[i]) &&
+        (rotation_has_models(s) || strcmp(system->models.items[i], model) == 0))
+      return error_set(
+          error, ERR_BAD_INPUT,
+          "at the level writes, nothing would check the final read of the model %s: use stale:TIME",
+          system->models.items[i]);
   if (s->settle_ns > 0 && s->settle_ns < s->consistency.bound_ns)
     return error_set(
         error, ERR_BAD_INPUT,

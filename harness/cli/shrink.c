@@ -50,6 +50,7 @@ static int shrink_history(struct shrink *shrink, struct error *error) {
 
 static int run(void *context, struct error *error) {
   struct shrink *shrink = context;
+  shrink->check.trusts = shrink->settings.request.trust;
   if (shrink->schedule && history_flags_any(&shrink->check.history))
     return error_set(
         error, ERR_BAD_INPUT,

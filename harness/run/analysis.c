@@ -10,6 +10,7 @@
 #include "base/process/spawn.h"
 #include "harness/check/focus.h"
 #include "harness/check/losses/losses.h"
+#include "harness/check/model_process.h"
 #include "harness/common/document.h"
 #include "harness/common/stops.h"
 #include "harness/judge/bounds.h"
@@ -25,6 +26,7 @@
 
 /* Time allowed on top of the checker's budget for reading, merging, minimising and rendering. */
 #define ANALYSIS_GRACE_NS (300 * NS_PER_S)
+#define MODEL_LINES_SHOWN 6
 
 /* -- The analysis process -------------------------------------------------------------------------------- */
 
@@ -37,6 +39,7 @@ struct analysis {
   struct history *history;
   struct check_result check;
   struct error error;
+  struct bytes model_failure; /* A longer text for `error`, or empty */
 };
 
 static void read_history(struct analysis *analysis, const char *path) {
@@ -94,14 +97,40 @@ static void find_crashes(struct analysis *analysis) {
                       json_object_get(analysis->evidence.recorded, "log_errors"));
 }
 
-static void check(struct analysis *analysis) {
+/* Adds what a user needs after a failure of the model's program. */
+static void describe_model_failure(struct analysis *analysis, const char *log) {
+  char *tail = log ? file_tail(log, MODEL_LINES_SHOWN, "  ") : xstrdup("");
+  bytes_append_format(&analysis->model_failure, "%s\n", analysis->error.message);
+  if (*tail)
+    bytes_append_format(&analysis->model_failure, "last lines of %s:\n%s", log, tail);
+  bytes_append_format(&analysis->model_failure, "The history is kept. Fix the model, and run assay judge %s",
+                      shell_word(analysis->evidence.run));
+  free(tail);
+}
+
+static int decide(struct analysis *analysis, bool stores) {
   const struct settings *settings = analysis->evidence.settings;
+  struct model_command model = model_command_of(settings->cluster.system);
+  char *log = stores && model.command ? path_join(analysis->evidence.run, "logs/model.log") : NULL;
+  model.log = log;
+  /* A user's model may give each violation its own class, and a known one must not hide the others. */
   const struct check_options options = {.time_budget_ns = settings->time_budget_ns,
                                         .memory_budget = (uint64_t)settings->memory_budget,
                                         .threads = processor_count(),
                                         .weaker_budget_ns = WEAKER_BUDGET_NS,
-                                        .minimise = true};
-  if (check_history(analysis->history, &options, &analysis->check, &analysis->error) != 0)
+                                        .minimise = true,
+                                        .surveys = model.command != NULL};
+  const int status =
+      model_process_check(&model, analysis->history, &options, &analysis->check, &analysis->error);
+  if (status != 0 && model.command)
+    describe_model_failure(analysis, log);
+  free(log);
+  return status;
+}
+
+static void check(struct analysis *analysis, bool stores) {
+  const struct settings *settings = analysis->evidence.settings;
+  if (decide(analysis, stores) != 0)
     return;
   analysis->evidence.check = &analysis->check;
   losses_note_divergence(analysis->evidence.losses, analysis->history, &analysis->timeline, &analysis->check);
@@ -176,13 +205,15 @@ json_t *analyse(const struct run_evidence *recorded, bool stores) {
   }
   if (analysis.history) {
     check_availability(&analysis);
-    check(&analysis);
+    check(&analysis, stores);
     verdict_check_credentials(evidence, &analysis.error);
   }
   find_crashes(&analysis);
   if (stores && evidence->check)
     write_proof(&analysis);
   evidence->error = analysis.error.code != 0 && !evidence->damage ? analysis.error.message : NULL;
+  if (evidence->error && analysis.model_failure.size > 0)
+    evidence->error = (const char *)analysis.model_failure.data;
   json_t *result = verdict_result(evidence);
   if (stores)
     store_result(&analysis, result,
@@ -192,6 +223,7 @@ json_t *analyse(const struct run_evidence *recorded, bool stores) {
   json_decref(analysis.evidence.log_errors);
   json_decref(analysis.evidence.losses);
   check_result_free(&analysis.check);
+  bytes_free(&analysis.model_failure);
   statistics_free(&analysis.statistics);
   history_free(analysis.history);
   timeline_free(&analysis.timeline);

@@ -1,6 +1,7 @@
 /* client.c: `assay client`, one client process. The workloads themselves are in workloads/. */
 #include "base/base.h"
 #include "base/operations/mounts.h"
+#include "harness/check/model_process.h"
 #include "harness/common/commands.h"
 #include "harness/common/secure.h"
 #include "harness/settings/bugs.h"
@@ -54,7 +55,12 @@ static int run(void *context, struct error *error) {
   options->addresses = settings->addresses.items;
   options->address_count = settings->addresses.count;
   options->seed = (uint64_t)settings->seed;
-  const int exit_code = client_run(options);
+  struct declaration declaration = {0};
+  const struct model_command model = model_command_of(options->system ?: system_own());
+  options->declaration = &declaration;
+  const int exit_code =
+      model_process_declare(&model, &declaration, error) == 0 ? client_run(options) : ERR_UNAVAILABLE;
+  declaration_free(&declaration);
   tls_context_free(options->tls);
   system_free((struct system_description *)options->system);
   return exit_code;

@@ -13,6 +13,7 @@
 
 #include "base/base.h"
 #include "base/version.h"
+#include "harness/check/run_model.h"
 #include "harness/cluster/version.h"
 #include "harness/common/commands.h"
 #include "harness/common/crowd.h"
@@ -93,7 +94,11 @@ static int write_parameters(const struct settings *settings, json_t *line, const
   json_object_set_new(test, "command", json_string(command));
   json_object_set_new(test, "versions", versions_json(settings));
   json_object_set_new(test, "machine", machine_json());
-  const int status = origin_write_parameters(run, test, error);
+  struct error of_model = {0};
+  run_model_record(settings->cluster.system, test, &of_model);
+  int status = origin_write_parameters(run, test, error);
+  if (status == 0 && of_model.code != 0)
+    status = error_set(error, of_model.code, "%s", of_model.message);
   json_decref(test);
   return status;
 }

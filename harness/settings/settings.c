@@ -294,14 +294,17 @@ static int choose_crash_policy(struct settings *s, struct error *error) {
 }
 
 struct consistency settings_level_of(const struct settings *settings, const char *model) {
-  const struct family_traits *family = family_of(model_traits(text_of(model)));
+  const struct model_entry *traits = model_traits(text_of(model));
   const char *name = settings->consistency_name ?: settings->cluster.system->consistency;
   struct consistency level = {0};
   if (name)
     consistency_parse("consistency", text_of(name), &level, NULL);
-  if (family->has_isolation && !consistency_is_weak(level))
+  if (family_of(traits)->has_isolation && !consistency_is_weak(level))
     return consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
-  return family->only_level ? (struct consistency){.level = family->only_level} : level;
+  /* A level that does not fit such a model is meant for the other listed ones. */
+  if (model_own_level(traits) && (!name || consistency_check_model(level, model, NULL) != 0))
+    return (struct consistency){.level = model_own_level(traits)};
+  return level;
 }
 
 int64_t settings_hold_isolated_ns(const struct settings *settings) {

@@ -10,7 +10,7 @@
 #include "harness/common/document.h"
 #include "harness/settings/settings.h"
 #include "harness/store/store.h"
-#include "histories/histories.h"
+#include "histories/declaration.h"
 
 /* Returns the paths of the parts, sorted by name. The caller frees them. */
 static struct words find_parts(const char *parts) {
@@ -29,7 +29,9 @@ static char *merged_header(const char *run) {
                                            {"nodes", "nodes"},
                                            {"workload", "workload"},
                                            {"nemesis", "nemesis"},
-                                           {"seed", "seed"}};
+                                           {"seed", "seed"},
+                                           {"initial", "initial"},
+                                           {DECLARATION_MEMBER, DECLARATION_MEMBER}};
   json_t *parameters = document_read_in(run, "test.json", NULL), *header = json_object();
   for (size_t i = 0; i < ARRAY_SIZE(members); i++) {
     json_t *value = json_object_get(parameters, members[i][1]);

@@ -414,7 +414,7 @@ static void add_key_candidate(struct history *history, struct text name, struct 
 
 /* Only a user's model knows which members matter and which functions have values. */
 static bool is_for_program(const struct history *history) {
-  return text_equal(history->model, text_of(PROGRAM_MODEL_NAME));
+  return model_is_program(history->model);
 }
 
 static bool needs_key(const struct operation *operation) {

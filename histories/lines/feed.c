@@ -133,7 +133,7 @@ int parser_conclude(struct parser *parser) {
     parser->census.is_key_named |= field_role_named(parser->dialect.members.all[i].ours) == FIELD_KEY;
   census_conclude(&parser->census, history, parser->name, omission);
   if (parser->subject == SUBJECT_CALLS && !history->conventions.is_of_run &&
-      !text_equal(history->model, text_of(PROGRAM_MODEL_NAME)))
+      !model_is_program(history->model))
     errors_conclude(history, &parser->dialect.errors);
   if (parser->subject == SUBJECT_FILE_SYSTEM && parser_is_strict(parser))
     return 0;

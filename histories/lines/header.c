@@ -20,6 +20,8 @@ void parser_choose_model(struct parser *parser, struct text model) {
     return;
   parser->history->model = history_copy_text(parser->history, model.data, model.size);
   parser->subject = text_equal(model, text_of("fs")) ? SUBJECT_FILE_SYSTEM : SUBJECT_CALLS;
+  if (model_is_program(model)) /* It needs the exact names. */
+    parser->dialect.folds_case = false;
 }
 
 static int take_returns(struct parser *parser, struct jscan *json) {

@@ -378,7 +378,7 @@ int settle_model(const struct history *history, struct meaning *meaning, struct 
     meaning->model = &model_table[named];
     return 0;
   }
-  if (text_equal(history->model, text_of(PROGRAM_MODEL_NAME)))
+  if (model_is_program(history->model))
     return error_set(error, ERR_BAD_INPUT,
                      "this history needs a model of your own; pass its program with --model-command");
   for (enum workload workload = 0; workload < WORKLOAD_COUNT; workload++)

@@ -479,8 +479,7 @@ struct record_reader *records_open(struct parser *parser, const struct read_opti
                                    .options = options,
                                    .parser = parser,
                                    .error = parser->error,
-                                   .is_for_program =
-                                       text_equal(text_of(options->model), text_of(PROGRAM_MODEL_NAME))};
+                                   .is_for_program = model_is_program(text_of(options->model))};
   bytes_reserve(&reader->completion, 1); /* An empty completion is not an absent one. */
   interval_begin(parser, ORDER_OF_RECORDS);
   return reader;

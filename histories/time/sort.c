@@ -310,7 +310,7 @@ static int assign_spares(struct event_sorter *sorter) {
         ": this operation touches or overlaps another one of its process, and was taken to be concurrent with it; a finer clock would order them",
         times->name, overlap->line);
   if (!of_lock || model_traits(times->history->model)->is_ownerless ||
-      text_equal(times->history->model, text_of(PROGRAM_MODEL_NAME)))
+      model_is_program(times->history->model))
     return 0;
   return event_times_defect(
       times, of_lock,

@@ -51,7 +51,8 @@ static void draw_cold_call(struct cold_data *cold, struct draw *draw) {
     next_key(cold, draw->generator);
     if (cold->elements_per_key < COLD_ELEMENTS_MAX)
       cold->elements_per_key += ELEMENTS_STEP;
-    cold->elements_left = workload_overwrites(draw->workload) ? 1 : cold->elements_per_key;
+    const uint64_t usual = workload_overwrites(draw->workload) ? 1 : cold->elements_per_key;
+    cold->elements_left = draw->workload->writes_per_cold_key ?: usual;
   }
   cold->elements_left--;
   draw_plain_write(draw, (int)cold->step - 1);

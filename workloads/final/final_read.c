@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "workloads/chosen/choosing.h"
 #include "workloads/final/convergence.h"
 #include "workloads/final/plan.h"
 
@@ -154,14 +155,21 @@ static void report(const struct final_read *read) {
 
 /* ---- Rounds ---- */
 
+static void send_read(struct client_session *session, struct reader_state *reader) {
+  const struct arguments arguments =
+      reader->probing ? reading_probe(&reader->reading) : reading_next(&reader->reading);
+  if (session->process->choices)
+    choosing_begin_final(session, arguments.key, reader->reading.done);
+  else
+    session_submit(session, &arguments);
+}
+
 /* Submits the session's next read. A dequeue with an unknown outcome could hide a lost element, so unless the
  * session's last operation ended in ok or fail, it first tries a dequeue on an unused key. */
 static void submit(struct final_read *read, struct client_session *session) {
   struct reader_state *reader = &read->readers[session->index];
   reader->probing = read_plan_drains(read->process->plan) && !session->connected;
-  const struct arguments arguments =
-      reader->probing ? reading_probe(&reader->reading) : reading_next(&reader->reading);
-  session_submit(session, &arguments);
+  send_read(session, reader);
 }
 
 static void take_next_item(struct final_read *read, struct client_session *session) {
@@ -270,8 +278,7 @@ static void probe_nodes(uv_timer_t *timer) {
      * only some keys. */
     const bool has_failed = process->sessions[i].last_read != READ_ANSWERED && read->nodes[node].serves;
     reader->probing = !(has_failed && reader->probing);
-    const struct arguments probe = reader->probing ? reading_probe(reading) : reading_next(reading);
-    session_submit(&process->sessions[i], &probe);
+    send_read(&process->sessions[i], reader);
   }
 }
 
@@ -403,10 +410,44 @@ void final_read_answered(struct client_session *session, const struct reply *rep
     return;
   }
   read->shared = node_reads_are_shared(process->node_reads, read->node_count);
+  read->readers[session->index].reading.has_more = session->has_more;
   if (read->trial ? take_trial_reply(read, session, reply) : take_reply(read, session, reply))
     submit(read, session);
   else
     take_next_item(read, session);
+  if (process->busy == 0 && !process->stopping)
+    end_round(read);
+}
+
+/* After some calls, no call means that the key is read. At once, it means that the client cannot read it. */
+static void take_no_call(struct final_read *read, const struct client_session *session,
+                         const struct reply *reply) {
+  const struct reader_state *reader = &read->readers[session->index];
+  struct node_progress *node = &read->nodes[session->final_node - 1];
+  const size_t item = reader->reading.item;
+  const bool is_complete = reply->outcome == OUTCOME_OK && reader->reading.done > 0;
+  if (is_complete && read->trial) {
+    convergence_note(read->trial, session->final_node - 1, item, reader->state);
+  } else if (is_complete) {
+    record_answer(read, node, item);
+  } else {
+    node->misses++;
+    node->items[item] = read->trial ? node->items[item] : ITEM_REFUSED;
+    snprintf(node->error, sizeof node->error, "the client %s the final read of %s",
+             reply->outcome == OUTCOME_OK ? "chose no call for" : "did not answer the question about",
+             session->question.key);
+  }
+}
+
+void final_read_not_chosen(struct client_session *session, const struct reply *reply) {
+  struct client_process *process = session->process;
+  struct final_read *read = process->final_read;
+  if (read->ended) {
+    end_probe(process);
+    return;
+  }
+  take_no_call(read, session, reply);
+  take_next_item(read, session);
   if (process->busy == 0 && !process->stopping)
     end_round(read);
 }

@@ -19,6 +19,9 @@ bool final_read_still_waits(const struct client_session *session, const struct r
 /* Handles the result of the session's operation, which has already been written to the history. */
 void final_read_answered(struct client_session *session, const struct reply *reply);
 
+/* Handles a question to which the session's client has answered no call (an ok), or nothing. */
+void final_read_not_chosen(struct client_session *session, const struct reply *reply);
+
 /* Until the process stops, sends rounds of reads to the nodes for which final_read_can_probe() holds, and
  * prints the event "stats" after each round. Has no effect before the final read has ended. */
 void final_read_probe(struct final_read *read);

@@ -11,16 +11,20 @@
  *   transactions      a working set              one transaction that reads its keys
  *   … of few shapes   a key                      one transaction that reads it
  *   fs                a working set              stat, list and blocks of the whole tree
- *   lock              none */
+ *   lock              none
+ *   chosen calls      a key that got a write     the calls that the client chooses */
 #ifndef ASSAY_WORKLOADS_FINAL_PLAN_H
 #define ASSAY_WORKLOADS_FINAL_PLAN_H
 
-#include "workloads/generator.h"
+#include "workloads/chosen/choices.h"
 
 struct read_plan;
 
 /* `generator` must outlive the plan. */
 struct read_plan *read_plan_new(const struct generator *generator);
+/* Returns the plan for clients that choose their calls. Its operations have only a key. `choices` must
+ * outlive it. */
+struct read_plan *read_plan_of_choices(const struct choices *choices);
 void read_plan_free(struct read_plan *plan);
 
 /* Records a completed operation of the load. */
@@ -44,6 +48,7 @@ struct reading {
   size_t done;        /* Number of steps that have been answered. */
   uint64_t drained;   /* Number of elements removed from a queue or stack, or of polls, so far. */
   int64_t offset;     /* Where the next poll of a log begins. The caller may set it after reading_begin(). */
+  bool has_more; /* The client wants to choose another call. The caller sets it before reading_learn(). */
   struct drawn_text text;
 };
 

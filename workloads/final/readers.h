@@ -6,6 +6,7 @@
 
 struct read_plan {
   const struct generator *generator;
+  const struct choices *choices; /* Replaces the generator, the workload and the model if it is not NULL. */
   const struct workload *workload;
   const struct model_entry *model;
   const struct family_reader *family;

@@ -8,7 +8,7 @@
 #include "workloads/workloads.h"
 
 struct call_counts {
-  char function[32];
+  char function[FUNCTION_NAME_MAX + 1];
   size_t node;
   int ok, checked, failed;
   bool is_pending;
@@ -19,7 +19,7 @@ static struct text function_of(const struct arguments *args) {
   if (args->kind != OPERATION_CALL)
     return text_of(operation_name(args->kind));
   /* A store that has become read-only still serves the other transactions. */
-  if (text_equal(args->function, text_of(TRANSACTION_FUNCTION)))
+  if (args->role == CALL_BY_NAME && text_equal(args->function, text_of(TRANSACTION_FUNCTION)))
     return text_of(workload_is_write(args) ? "transactions with writes" : "read-only transactions");
   return args->function;
 }

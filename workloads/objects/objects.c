@@ -117,6 +117,8 @@ void draw_plain_write(struct draw *draw, int object) {
     lists_draw_append(draw, object);
   else if (draw->workload == &workload_s3.workload)
     s3_draw_put(draw, object);
+  else if (draw->workload == &workload_chosen.workload)
+    chosen_draw_on(draw, object);
   else
     draw_call_of(draw, &CONTAINER_OF(draw->workload, struct object_workload, workload)->functions[0], object);
 }
@@ -262,6 +264,8 @@ static const struct object_workload objects[] = {
 };
 
 const struct workload *workload_of_model(const char *model) {
+  if (model_is_chosen(model))
+    return &workload_chosen.workload;
   for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
     if (strcmp(objects[i].workload.description.name, model) == 0)
       return &objects[i].workload;
@@ -272,10 +276,6 @@ const struct workload *workload_of_model(const char *model) {
       [MODEL_LOG] = &workload_logs[0].workload,
       [MODEL_AT_LEAST_ONCE_LOG] = &workload_logs[1].workload};
   return others[model_named(text_of(model))];
-}
-
-bool workload_stores_data(const struct workload *workload) {
-  return strcmp(workload->description.name, model_table[MODEL_LOCK].name) != 0;
 }
 
 bool workload_overwrites(const struct workload *workload) {
@@ -307,6 +307,11 @@ int workload_leave_out(const struct workload *workload, const char *function, un
   const bool is_s3 = workload == &workload_s3.workload;
   if (is_s3 && s3_leave_out(function, unsupported))
     return 0;
+  if (workload == &workload_chosen.workload)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--leave-out %.60s: the client chooses the calls of this model; omit the flag, and change the client",
+        shown(function));
   if (index < 0)
     return error_set(error, ERR_BAD_INPUT, "--leave-out: unknown function '%.60s'; the model %s has %s%s",
                      shown(function), workload->description.name, workload->description.summary,

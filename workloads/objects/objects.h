@@ -53,6 +53,13 @@ void learn_call(struct working_set *set, const struct note *note, const struct a
  */
 uint64_t objects_last_number(struct text value);
 
+/* ---- chosen/keys.c ---- */
+
+/* It draws the function CHOICE_FUNCTION. The role CALL_READS means that a read is wanted. */
+extern const struct object_workload workload_chosen;
+/* Implements draw_plain_write(). */
+void chosen_draw_on(struct draw *draw, int object);
+
 /* ---- s3.c ---- */
 
 extern const struct object_workload workload_s3;

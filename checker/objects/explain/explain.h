@@ -41,6 +41,7 @@ struct reason {
   enum reason_kind kind;
   size_t claim_size; /* For a short reason: length of the text before the supporting calls, in bytes */
   struct reason_subject subject;
+  const char *class; /* What a user's model calls the violation, or NULL */
   struct bytes
       initial; /* The state in which the operations start, as JSON, unless it is that of the history */
   struct named_operation *operations; /* In history order once the reason is complete */

@@ -15,6 +15,7 @@
 #define ORIGIN_CHANGES_MAX 12u /* Replaces that limit for showing the write that the culprit read */
 #define UNKNOWN_MAX 3u         /* Calls of unknown outcome that are shown although the order omits them */
 #define WIDENED_MAX 16u        /* A window with this many calls does not grow a second time */
+#define REJECTIONS_MAX 2u      /* Reasons of a user's model that are shown before the last one */
 #define LOOK_BACK 2000u        /* Positions before its invocation at which the culprit is tried */
 
 struct window {
@@ -282,11 +283,49 @@ static void append_conflict(const struct window *window) {
   replay_end(&replay);
 }
 
+/* The culprit is rejected in each state from its invocation to its completion. The latest of them has all
+ * that the culprit could have seen, so it gives the class. A concurrent change may alter the reason, so each
+ * different one is shown. */
+static void append_rejections(const struct window *window) {
+  struct reason *reason = window->reason;
+  struct replayed replay = replay_begin(window);
+  struct bytes previous = {0}, state = {0};
+  for (uint32_t position = window->earliest, shown = 0; position <= window->order.count; position++) {
+    struct rejection rejection = {0};
+    replay_until(&replay, window, position);
+    reason->model->give_reason(&replay.state, &window->past.calls[window->culprit], &rejection);
+    reason->class = rejection.class;
+    const bool is_new =
+        rejection.why.size > 0 && !text_equal(text_of_bytes(&rejection.why), text_of_bytes(&previous));
+    if (!is_new || (shown >= REJECTIONS_MAX && position < window->order.count)) {
+      bytes_free(&rejection.why);
+      continue;
+    }
+    if (shown++ == 0)
+      reason_append(reason, "\nThe model rejects it: ");
+    else
+      reason_append(reason, "\nAfter the concurrent index %" PRIu64 ": ",
+                    reason_operation(reason, window->order.calls[position - 1])->invoke_index);
+    bytes_append(&reason->text, rejection.why.data, rejection.why.size);
+    bytes_clear(&state);
+    reason->model->write_state(&replay.state, &state);
+    reason_append(reason, "\n  in the state ");
+    bytes_append_shown(&reason->text, (const char *)state.data, state.size);
+    bytes_free(&previous);
+    previous = rejection.why;
+  }
+  bytes_free(&previous);
+  bytes_free(&state);
+  replay_end(&replay);
+}
+
 static void describe(const struct window *window) {
   struct reason *reason = window->reason;
   reason_describe(reason, window->culprit, window->keep);
   if (reason->model->describe_conflict)
     append_conflict(window);
+  if (reason->model->give_reason)
+    append_rejections(window);
   if (reason->model->trace)
     reason->model->trace(reason, window->culprit, &window->order, window->earliest);
   if (window->first == 0)
@@ -298,7 +337,11 @@ static void describe(const struct window *window) {
       window->first);
   if (reason->initial.size > 0) {
     reason_append(reason, ", which can leave the state ");
-    reason_text(reason, text_of_bytes(&reason->initial));
+    /* Only its author knows which part of a user's state matters. */
+    if (reason->model->give_reason)
+      bytes_append_shown(&reason->text, (const char *)reason->initial.data, reason->initial.size);
+    else
+      reason_text(reason, text_of_bytes(&reason->initial));
   }
   reason_append(reason, ".");
   if (window->possible < window->first)

@@ -2,7 +2,6 @@
  * are not replayed, because the test is meant to pass under snapshot isolation. */
 #include <stdlib.h>
 
-#include "checker/common/example.h"
 #include "checker/objects/invariants/invariants.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
@@ -252,11 +251,9 @@ struct part_verdict check_bank_reads(struct invariant_check *check, const struct
     if (reason)
       explain(&bank, reads[i], i > 0 ? reads[i - 1] : NO_CALL, reason);
   }
-  if (count > 0 && !changes)
-    invariants_warn(
-        check, warning_gap_if(!history_is_example(check->history), WARNING_NOTHING_OBSERVED),
-        &part->calls[reads[0]],
-        "no read has other balances than this one, so no transfer was observed and the verdict says little");
+  check->has_changed_balances |= changes;
+  if (count > 0 && !check->first_balances)
+    check->first_balances = &part->calls[reads[0]];
   check->counts.reads += count;
   check->bank_total = bank.expected;
   check->infers_total |= part->given == 0;

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "checker/common/example.h"
+
 void invariants_warn(struct invariant_check *check, enum warning_code code, const struct call *call,
                      const char *text) {
   for (size_t i = 0; i < check->warnings.count; i++)
@@ -73,6 +75,12 @@ int invariants_decide(struct invariant_check *check, struct decision *decision, 
       decision->failed = found.verdict == VERDICT_INVALID ? part : NULL;
     }
   }
+  /* A key that was read only at the end shows one state, so it is enough that some key shows two. */
+  if (check->first_balances && !check->has_changed_balances)
+    invariants_warn(
+        check, warning_gap_if(!history_is_example(check->history), WARNING_NOTHING_OBSERVED),
+        check->first_balances,
+        "no read has other balances than this one, so no transfer was observed and the verdict says little");
   return check->malformed.code == 0 ? 0 : error_set(error, ERR_BAD_INPUT, "%s", check->malformed.message);
 }
 

@@ -17,13 +17,15 @@ struct invariant_check {
   const struct order_budget *budget;
   struct final_reads finals;
   struct read_counts counts;
-  uint32_t keys_without_final;  /* They passed the level eventual without a final read. */
-  bool omits_reader;            /* See final_reads_omit_reader(). */
-  struct set_element *elements; /* Indexed by atom, and zeroed between two objects */
-  total bank_total;             /* Of the last bank */
-  bool infers_total;            /* A bank has no initial value */
-  struct warnings warnings;     /* What a pass does not cover */
-  struct error malformed;       /* The first value of a wrong form */
+  uint32_t keys_without_final;       /* They passed the level eventual without a final read. */
+  bool omits_reader;                 /* See final_reads_omit_reader(). */
+  struct set_element *elements;      /* Indexed by atom, and zeroed between two objects */
+  total bank_total;                  /* Of the last bank */
+  bool infers_total;                 /* A bank has no initial value */
+  const struct call *first_balances; /* The first read of a bank, or NULL */
+  bool has_changed_balances;         /* Two reads of one key differ. */
+  struct warnings warnings;          /* What a pass does not cover */
+  struct error malformed;            /* The first value of a wrong form */
 };
 
 /* Decides all objects. Unlike a search, it can have the verdict VERDICT_VACUOUS. Returns ERR_BAD_INPUT if the

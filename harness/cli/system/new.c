@@ -30,6 +30,10 @@ static const struct system_template of_objects = {"template",
                                                 "a small file server and its client",
                                                 {"server.py", "client.py", "system"},
                                                 "CACHE"},
+                                    of_api = {"api",
+                                              "a server with an API of its own, its client and its model",
+                                              {"server.py", "client.py", "model.py", "system"},
+                                              "EARLY_CHECK"},
                                     of_mounts = {"posix", "the description of a local mount", {"system"}},
                                     of_compose = {"compose", NULL, {"client.py"}};
 
@@ -43,6 +47,8 @@ static const char *const real_systems[MODEL_COUNT + 1] = {[MODEL_S3] = "minio",
 static const struct system_template *template_of(const char *name) {
   if (strcmp(name, "fs") == 0)
     return &of_files;
+  if (model_is_program(text_of(name)))
+    return &of_api;
   const enum model_id model = model_named(text_of(name));
   if (model == MODEL_COUNT || !model_table[model].runs)
     return NULL;
@@ -103,10 +109,16 @@ static int make_system(void *context, struct error *error) {
   const struct new_system *new = context;
   const struct system_template *chosen = template_of(new->model);
   if (!chosen)
-    return error_set(error, ERR_BAD_INPUT, "--model %.60s has no workload; use one of %s", shown(new->model),
-                     model_names(true).text);
+    return error_set(error, ERR_BAD_INPUT,
+                     "--model %.60s has no template; use " PROGRAM_MODEL_NAME
+                     " for an API of your own, or one of %s",
+                     shown(new->model), model_names(true).text);
   if (new->services.count > 0 && !new->compose)
     return error_set(error, ERR_BAD_INPUT, "--services selects from a Compose file: add --compose FILE");
+  if (new->compose && chosen == &of_api)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--compose has no template for --model " PROGRAM_MODEL_NAME
+                     ": omit --model, and then replace the key model with model-command");
   chosen = new->compose ? &of_compose : chosen;
   if (file_exists(new->directory))
     return error_set(error, ERR_BAD_INPUT, "%s already exists: specify a new folder", new->directory);
@@ -130,8 +142,10 @@ static int make_system(void *context, struct error *error) {
 
 int new_system_command(int argc, char **argv) {
   struct new_system new = {.model = DEFAULT_MODEL};
-  char help[sizeof(struct model_names) + 40];
-  snprintf(help, sizeof help, "data model: %s (default " DEFAULT_MODEL ")", model_names(true).text);
+  char help[sizeof(struct model_names) + 80];
+  snprintf(help, sizeof help,
+           "data model: %s, or " PROGRAM_MODEL_NAME " for an API of your own (default " DEFAULT_MODEL ")",
+           model_names(true).text);
   const struct flag flags[] = {
       {"model", FLAG_STRING, &new.model, "MODEL", help, 0, 0},
       {"compose", FLAG_STRING, &new.compose, "FILE",

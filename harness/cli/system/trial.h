@@ -7,6 +7,7 @@
 #include "harness/settings/cluster.h"
 #include "histories/histories.h"
 #include "workloads/adapter.h"
+#include "workloads/chosen/choices.h"
 
 struct trial {
   struct cluster_settings settings;
@@ -30,6 +31,8 @@ struct trial {
   char failure[600];        /* why the trial was aborted; "" while it continues */
   struct history *history;  /* all operations so far, each with its own process number */
   size_t wrong, supported;
+  struct choices *choices; /* NULL unless the clients choose their calls */
+  struct declaration declaration;
 };
 
 /* -- Defined in try.c ------------------------------------------------------------------------------------ */
@@ -56,13 +59,17 @@ void trial_call_without_nodes(struct trial *trial, const struct arguments *args)
 
 extern const char *const trial_outcomes[]; /* The name of each enum outcome */
 
-/* The checks of each family, defined in try_calls.c and try_files.c. Each prints one line per result and
- * counts the wrong ones. */
+/* The checks of each family, defined in try_calls.c, try_files.c and try_chosen.c. Each prints one line per
+ * result and counts the wrong ones. */
 
 void try_objects(struct trial *trial);
 void try_transactions(struct trial *trial);
 void try_logs(struct trial *trial);
 void try_functions_without_nodes(struct trial *trial);
+
+/* For clients that choose their calls. It sets `choices` and `declaration`. */
+void try_chosen(struct trial *trial);
+void try_chosen_without_nodes(struct trial *trial);
 
 void try_files(struct trial *trial);
 void try_files_without_nodes(struct trial *trial);

@@ -32,8 +32,11 @@ static void on_pulse(uv_timer_t *timer) {
 }
 
 static void on_answer(void *context, const struct reply *reply) {
-  struct history *history = context;
-  history_complete(history, history->count - 1, reply->outcome, &reply->answer, time_monotonic_ns());
+  const struct trial *trial = context;
+  struct answer answer = reply->answer;
+  if (trial->choices)
+    answer.code = choices_code_of(trial->choices, reply->outcome, &answer);
+  history_complete(trial->history, trial->history->count - 1, reply->outcome, &answer, time_monotonic_ns());
 }
 
 static const struct operation *call_once(struct trial *trial, size_t node, const struct arguments *args) {
@@ -43,7 +46,7 @@ static const struct operation *call_once(struct trial *trial, size_t node, const
   const struct request request = {.op_id = has_id ? at + 1 : 0, .args = *args};
   history_invoke(history, (int64_t)at, request.op_id, args, time_monotonic_ns());
   history->operations[at].node = (int32_t)node + 1;
-  adapter_submit(trial->adapter, node, &request, on_answer, history);
+  adapter_submit(trial->adapter, node, &request, on_answer, trial);
   while (history->operations[at].complete_event == NO_EVENT && !trial->failure[0])
     uv_run(&trial->loop, UV_RUN_ONCE);
   return &history->operations[at];
@@ -124,7 +127,18 @@ static void try_without_nodes(struct trial *trial) {
   trial->killed = true;
   for (size_t i = 0; i < cluster_size(trial->cluster); i++)
     cluster_kill(trial->cluster, i, NULL);
-  (trial->settings.system->file_system ? try_files_without_nodes : try_functions_without_nodes)(trial);
+  if (trial->choices)
+    try_chosen_without_nodes(trial);
+  else
+    (trial->settings.system->file_system ? try_files_without_nodes : try_functions_without_nodes)(trial);
+}
+
+static void try_with_nodes(struct trial *trial) {
+  const char *model = trial->settings.system->model;
+  if (model_is_chosen(model))
+    try_chosen(trial);
+  else
+    tries[model_traits(text_of(model))->family](trial);
 }
 
 static void on_settled(void *context, bool settled, const char *failure) {
@@ -286,7 +300,7 @@ static int run_trial(void *context) {
   const int before = redirect_stderr(log);
   const int status = start(trial, &error);
   if (status == 0 && !trial->failure[0])
-    tries[model_traits(text_of(trial->settings.system->model))->family](trial);
+    try_with_nodes(trial);
   if (status == 0 && !trial->failure[0] && trial->settings.system->reports_primary)
     try_primary(trial);
   if (stops_count() == 0 && (status != 0 || trial->failure[0] || trial->wrong > 0))
@@ -303,6 +317,8 @@ static int run_trial(void *context) {
     fprintf(stderr, "assay system try: %s\n", status != 0 ? error.message : trial->failure);
   end(trial);
   history_free(trial->history);
+  choices_free(trial->choices);
+  declaration_free(&trial->declaration);
   bytes_free(&logs);
   free(log);
   if (stops_count() > 0)

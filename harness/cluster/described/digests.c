@@ -79,13 +79,13 @@ static void on_written(void *context, const struct reply *reply) {
 }
 
 /* Sends one write, under a name that the load does not use, to every node, because only the leader may accept
- * it. Returns false if the model stores no data. */
+ * it. Returns false if the model stores no data, or only the client knows its writes. */
 static bool send_write(struct digests *digests) {
   const struct system_description *system = digests->system;
   const struct generator_options options = {.workload = "mixed",
                                             .model = system->file_system ? NULL : system->model};
   assert(!digests->generator && digests->outstanding == 0);
-  if (generator_new(&options, &digests->generator, NULL) != 0 ||
+  if (model_is_chosen(options.model) || generator_new(&options, &digests->generator, NULL) != 0 ||
       !generator_next_cold(digests->generator, 0, 0, &digests->write.args))
     return false;
   digests->write.op_id = INT32_MAX;

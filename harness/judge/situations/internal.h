@@ -39,6 +39,9 @@ situation_counter count_operations, count_writes, count_exposed_writes, count_ch
     count_second_writes, count_shared_writes, count_shared_reads, count_data_reads, count_replicated_reads,
     count_final_read, count_file_data;
 
+/* chosen.c */
+situation_counter count_chosen_calls, count_declared_errors;
+
 /* faults.c */
 situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,
     count_restart_reads, count_follow_ups, count_disk_data, count_crash_places, count_compactions,

@@ -227,7 +227,9 @@ void count_data_reads(struct census *census) {
   const struct traffic *traffic = census->evidence->traffic;
   const struct occurrences *reads = traffic->data_reads;
   const bool are_checked = census->settings->consistency.level != CONSISTENCY_WRITES;
-  if (traffic->final_data_reads == 0)
+  /* The keys of a user's service may rightly end empty, and its model need not declare its reads. */
+  const bool is_chosen = model_is_chosen(census->settings->cluster.system->model);
+  if (traffic->final_data_reads == 0 && !is_chosen)
     census_add(
         census,
         (struct situation_row){reads->count, 1, !census->settings->cluster.system->traits.has_known_reach},

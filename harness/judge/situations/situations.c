@@ -19,11 +19,13 @@ enum {
   LISTINGS = 64,
   LARGE = 128,
   POINTS = 256,
-  CALLS = 512
+  CALLS = 512,
+  CHOSEN = 1024,
+  GENERATED = 2048
 };
 
 /* What may follow the name and a colon. */
-enum part { NO_PART, NODE_PART, FAULT_PART };
+enum part { NO_PART, NODE_PART, FAULT_PART, NAME_PART };
 
 /* The first essential row that is missed gives the headline of a vacuous run, so causes precede effects. */
 static const struct situation {
@@ -36,6 +38,8 @@ static const struct situation {
     {"operations", "successful operations", count_operations},
     {"failover", "changes of the leader during a fault", count_failovers, FAULTS | NODES, FAULT_PART},
     {NULL, NULL, count_shapes}, /* The workload names these. */
+    {"call", "successful calls of a function that the client chose", count_chosen_calls, CHOSEN, NAME_PART},
+    {"error", "failures with an error that the model declares", count_declared_errors, CHOSEN, NAME_PART},
     {"list:pages", "successful listings of several pages", count_paged_listings, LISTINGS},
     {"readdir:pages", "successful listings of several pages", count_paged_listings, LARGE},
     {"data-read", "reads that returned data during the load", count_data_reads, DATA, NODE_PART},
@@ -56,10 +60,10 @@ static const struct situation {
     {"mixed-write", "mixes of builds under which a write succeeded, out of all", count_mixed_writes, FAULTS},
     {"rejoin", "nodes that took part again after the faults, out of all", count_rejoins, FAULTS},
     {"spare-lead", "spare nodes that became the primary", count_spare_leads, FAULTS},
-    {"second-write", "writes to a key that held data", count_second_writes, DATA | OBJECTS},
-    {"removal", "successful operations that remove data", count_removals, FAULTS | DATA | CALLS},
+    {"second-write", "writes to a key that held data", count_second_writes, DATA | OBJECTS | GENERATED},
+    {"removal", "successful operations that remove data", count_removals, FAULTS | DATA | CALLS | GENERATED},
     {"non-idempotent", "successful writes that would show if they were applied twice", count_non_idempotent,
-     FAULTS | DATA | CALLS},
+     FAULTS | DATA | CALLS | GENERATED},
     {"shared-write", "writes to a key that another client wrote last", count_shared_writes, CLIENTS},
     {"shared-read", "reads of another client's write", count_shared_reads, CLIENTS | DATA},
     {"replicated-read", "reads of a write at another node", count_replicated_reads, NODES | DATA, NODE_PART},
@@ -99,9 +103,20 @@ static bool may_have_crash_points(const struct settings *settings) {
   return is_named || settings->schedule || settings->search_ns > 0;
 }
 
+/* Returns true if a model of the run, or of any run of the search, has calls that are chosen or not, as
+ * given. */
+static bool may_use_model(const struct settings *settings, bool is_chosen) {
+  const struct system_description *system = settings->cluster.system;
+  bool may = model_is_chosen(system->model) == is_chosen;
+  for (size_t i = 0; settings->search_ns > 0 && !settings->given.workload && i < system->models.count; i++)
+    may |= model_is_chosen(system->models.items[i]) == is_chosen;
+  return may;
+}
+
 /* Returns why the settings rule the situation out, or NULL. */
 static const char *obstacle_to(const struct situation *situation, const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
+  const struct model_entry *model = model_traits(text_of(system->model));
   const struct {
     unsigned need;
     bool is_lacking;
@@ -111,7 +126,9 @@ static const char *obstacle_to(const struct situation *situation, const struct s
       {POINTS, !may_have_crash_points(settings), "--nemesis has no crash-point"},
       {NODES, !settings->delegated && serving_nodes(settings) < 2, "only one node serves clients"},
       {CLIENTS, settings->clients <= settings->client_processes, "each key has only one client"},
-      {DATA, model_traits(text_of(system->model))->kind == OBJECT_LOCK, "locks store no data"},
+      {DATA, !model_stores_data(model), "locks and ids store no data"},
+      {CHOSEN, !may_use_model(settings, true), "the client does not choose the calls of this model"},
+      {GENERATED, !may_use_model(settings, false), "Assay does not know what the client's own calls do"},
       {OBJECTS, system->file_system, "it is not counted for the model fs"},
       {CALLS, system->file_system || system->has_mounts, "it is not counted for file systems"},
       {FILE_DATA, !settings_writes_data(settings), "only the workload data writes file data"},
@@ -180,7 +197,9 @@ json_t *situations_count(const struct run_evidence *evidence) {
     if (at->count && !obstacle_to(at, evidence->settings))
       at->count(&census);
     if (at->name)
-      census_add_required(&census, at->name, "the run's faults and nodes gave it no chance");
+      census_add_required(&census, at->name,
+                          at->part == NAME_PART ? "the run has no function or declared error of that name"
+                                                : "the run's faults and nodes gave it no chance");
   }
   words_free(&census.required);
   return census.rows;
@@ -242,6 +261,9 @@ static bool is_row_of(const struct situation *situation, const char *name, const
   const char *colon = strchr(name + strlen(situation->name), ':');
   if (!colon)
     return true;
+  /* Only the run shows which functions the client has. */
+  if (situation->part == NAME_PART)
+    return colon[1] != '\0';
   if (situation->part == NODE_PART)
     return node_number_of(colon + 1) > 0 &&
            (settings->delegated || node_number_of(colon + 1) <= serving_nodes(settings));
@@ -313,9 +335,12 @@ int situations_check_required(const struct settings *settings, const struct word
   return status;
 }
 
-/* What follows a colon must be a node, a fault or a shape. Whether the run can have it does not matter. */
+/* What follows a colon must be a node, a fault, a shape or a name of the user's. Whether the run can have it
+ * does not matter. */
 static bool is_gap_name(const char *name, const struct words *known) {
   const char *colon = strrchr(name, ':');
+  if (situation_is_within(name, "call") || situation_is_within(name, "error"))
+    return true;
   if (words_have(known, name) || !colon)
     return words_have(known, name);
   char *group = xstrdup(name);

@@ -35,6 +35,7 @@ struct pass {
   const struct history *history;
   const struct timeline *timeline;
   const struct model_entry *model;
+  bool is_chosen; /* The clients have chosen the calls, which have no shapes. */
   unsigned actions[SHAPES_MAX];
   bool had_result[CLUSTER_NODES_MAX + 1]; /* Of the last operation at each node */
   struct hash_table keys;
@@ -72,8 +73,9 @@ static bool take_last_number(struct text *json, uint32_t *number) {
 
 static bool returns_data(const struct operation *read, struct text value) {
   /* The pairs have the version 0. */
-  static const struct text nothing[] = {TEXT("[]"),   TEXT("null"),     TEXT("false"), TEXT("0"),
-                                        TEXT("\"\""), TEXT("[0,null]"), TEXT("[0,0]"), TEXT("[0,\"\"]")};
+  static const struct text nothing[] = {TEXT("[]"),       TEXT("{}"),    TEXT("null"),
+                                        TEXT("false"),    TEXT("0"),     TEXT("\"\""),
+                                        TEXT("[0,null]"), TEXT("[0,0]"), TEXT("[0,\"\"]")};
   if (read->outcome != OUTCOME_OK)
     return false;
   if (read->arguments->kind != OPERATION_CALL)
@@ -250,6 +252,14 @@ static void take_request(struct pass *pass, uint32_t shapes) {
               action & READS ? operation_output(pass->operation) : request.value);
 }
 
+/* A call that a client has chosen either reads its key or changes it in some way. */
+static void take_chosen_call(struct pass *pass) {
+  const struct arguments request = operation_arguments(pass->operation);
+  const bool reads = pass->is_final || call_answers(&request);
+  take_access(pass, key_of(pass, &request), reads ? READS : STORES,
+              reads ? operation_output(pass->operation) : request.value);
+}
+
 #define TAKER_OF(family, check, reader, losses, situations, ...) [family] = (situations),
 static void (*const takers[])(struct pass *pass, uint32_t shapes) = {FAMILY_TABLE(TAKER_OF)};
 
@@ -262,9 +272,10 @@ static void take_operation(struct pass *pass, const struct operation *operation)
   pass->operation = operation;
   pass->node = operation->node > 0 && operation->node <= CLUSTER_NODES_MAX ? operation->node : 0;
   pass->is_final = final_ns != 0 && operation->invoke_time_ns >= final_ns;
-  pass->has_result = operation->outcome == OUTCOME_FAIL && request.kind == OPERATION_CALL
-                         ? model_checks_error(pass->model, request.function, output)
-                         : operation_observes_state(operation);
+  pass->has_result =
+      operation->outcome == OUTCOME_FAIL && request.kind == OPERATION_CALL && request.role == CALL_BY_NAME
+          ? model_checks_error(pass->model, request.function, output)
+          : operation_observes_state(operation);
   for (uint32_t left = shapes; left != 0; left &= left - 1) {
     struct shape_counts *counts = &pass->traffic->of_shape[__builtin_ctz(left)];
     counts->sent++;
@@ -278,7 +289,10 @@ static void take_operation(struct pass *pass, const struct operation *operation)
                                       text_equal(output, text_of("\"unsupported\"")));
   }
   pass->had_result[pass->node] = pass->has_result;
-  takers[pass->model->family](pass, shapes);
+  if (pass->is_chosen)
+    take_chosen_call(pass);
+  else
+    takers[pass->model->family](pass, shapes);
 }
 
 static unsigned action_of(const struct model_entry *model, const struct shapes *shapes, size_t index) {
@@ -315,8 +329,9 @@ static int64_t take_restarts(struct pass *pass, int64_t now_ns) {
 }
 
 void traffic_count(const struct history *history, const struct timeline *timeline, struct traffic *traffic) {
-  struct pass pass = {traffic, history, timeline, model_traits(history->model)};
-  if (pass.model->functions && pass.model->kind != OBJECT_COUNTER)
+  struct pass pass = {traffic, history, timeline, model_traits(history->model),
+                      model_is_chosen(history->model.data)};
+  if (pass.model->functions && !pass.is_chosen && pass.model->kind != OBJECT_COUNTER)
     pass.writes = xcalloc(RECENT_WRITES, sizeof *pass.writes);
   for (size_t i = 0; i < traffic->shapes.count; i++)
     pass.actions[i] = action_of(pass.model, &traffic->shapes, i);

@@ -70,6 +70,17 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
     entry_say(entry, "%s", check->weaker.findings);
 }
 
+/* The other classes that a user's model has given, each on another key. */
+static void add_other_classes(const struct survey *survey, struct judgement *judgement) {
+  for (uint32_t i = 1; i < survey->count; i++) {
+    const struct anomaly_kind *kind = &survey->kinds[i];
+    const struct class_name class = class_with(usual_classes[CHECK_HISTORY], kind->phenomenon ?: "");
+    add_violation(judgement, class.text, "The model also finds a %s on %s: %s",
+                  anomaly_title(kind->anomaly ?: "violation without a class", kind->phenomenon).text,
+                  quantity_of(kind->count, "key").text, kind->explanation);
+  }
+}
+
 bool judge_history(const struct run_evidence *evidence, struct judgement *judgement) {
   const struct check_result *check = evidence->check;
   const struct consistency level = evidence->settings->consistency;
@@ -79,6 +90,7 @@ bool judge_history(const struct run_evidence *evidence, struct judgement *judgem
     if (anomaly_is_unwritten(check->anomaly) && strcmp(class.text, CLASS_LOST) == 0 &&
         document_integer(evidence->losses, "unexpected", 0) == 0)
       add_violation(judgement, CLASS_UNEXPECTED, "Unexpected data: %s.", check->anomaly);
+    add_other_classes(&check->survey, judgement);
   } else if (check && check->verdict == VERDICT_UNKNOWN) {
     struct entry *entry =
         add_doubt(judgement, "exhausted budget", "Unknown: the checker ran out of time or memory");

@@ -25,6 +25,8 @@ struct judgement judge_run(const struct run_evidence *evidence);
 
 /* These return the class of a result whose history is invalid, or whose system did not recover. */
 struct class_name class_of_history(const json_t *result);
+/* Returns "TITLE: DETAIL", or the title alone if the detail is "". */
+struct class_name class_with(const char *title, const char *detail);
 const char *class_of_recovery(const json_t *result);
 
 /* Returns the member "story", which explains a violation in terms of nodes, faults and times, or NULL. */

@@ -11,7 +11,7 @@
 
 #define UNKNOWNS_WARNING 100
 
-static struct class_name class_with(const char *title, const char *detail) {
+struct class_name class_with(const char *title, const char *detail) {
   struct class_name name;
   snprintf(name.text, sizeof name.text, "%.*s%s%s", (int)strcspn(title, ":"), title, *detail ? ": " : "",
            detail);

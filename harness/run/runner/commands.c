@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "harness/check/model_process.h"
 #include "harness/common/document.h"
 #include "harness/common/program.h"
 #include "harness/common/secure.h"
@@ -149,6 +150,15 @@ void command_of_follower(struct words *words, const struct runner_plan *plan) {
   program_add_own(words, "assay", "follow");
   if (consistency_is_weak(plan->settings->consistency))
     words_add(words, "--consistency=%s", consistency_name(plan->settings->consistency).text);
+  const struct system_description *system = plan->settings->cluster.system;
+  const struct model_command model = model_command_of(system);
+  if (model.command) {
+    words_add(words, "--model-command=%s", model.command);
+    words_add(words, "--model-directory=%s", model.directory);
+    words_add(words, "--model-timeout=%" PRId64 "ns", model.timeout_ns);
+  }
+  if (model_traits(text_of(system->model))->kind == OBJECT_BANK)
+    words_add(words, "--initial=%" PRId64, system->bank_total);
   for (int64_t i = 0; i < plan->settings->client_processes; i++)
     words_add(words, "%s/parts/client-%" PRId64 ".jsonl", plan->run, i);
 }

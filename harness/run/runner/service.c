@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/operations/operation.h"
 #include "harness/common/document.h"
 #include "harness/run/runner/recovery.h"
 #include "nemesis/nemesis.h"
@@ -42,7 +43,7 @@ struct cell {
 };
 
 struct service_function {
-  char name[32];
+  char name[FUNCTION_NAME_MAX + 1];
   int64_t ok;  /* In the baseline */
   int sharing; /* The most nodes that have served it at the same time */
   struct cell cells[CLUSTER_NODES_MAX];

@@ -1,0 +1,62 @@
+#include "harness/check/run_model.h"
+
+#include <stdlib.h>
+
+#include "harness/common/document.h"
+#include "harness/store/origin.h"
+#include "harness/store/store.h"
+
+int run_model_record(const struct system_description *system, json_t *test, struct error *error) {
+  const struct model_command command = model_command_of(system);
+  if (model_traits(text_of(system->model))->kind == OBJECT_BANK)
+    document_set(test, "initial", system->bank_total);
+  if (!command.command)
+    return 0;
+  struct declaration declaration = {0};
+  struct bytes json = {0};
+  struct error cause;
+  int status = model_process_declare(&command, &declaration, &cause);
+  if (status == 0) {
+    declaration_write(&declaration, &json);
+    json_object_set_new(test, DECLARATION_MEMBER, json_loadb((const char *)json.data, json.size, 0, NULL));
+    json_object_set_new(test, "model_command", document_text(command.command));
+    json_object_set_new(test, "model_directory", document_text(command.directory));
+    document_set(test, "model_timeout_ns", command.timeout_ns);
+  } else {
+    status =
+        error_set(error, ERR_UNAVAILABLE, "%s/system: model-command: %s", system->directory, cause.message);
+  }
+  bytes_free(&json);
+  declaration_free(&declaration);
+  return status;
+}
+
+/* A local run uses its system's folder, so that it can be judged again after a fix to the model. Any other
+ * uses its copy, which the user can read before trusting it. */
+int run_model_find(const char *run, bool trusts, struct run_model *model, struct error *error) {
+  *model = (struct run_model){.test = document_read_in(run, "test.json", NULL)};
+  const char *command = document_string(model->test, "model_command", NULL);
+  if (!command)
+    return 0;
+  const char *recorded = document_string(model->test, "model_directory", "");
+  char *real = realpath(run, NULL);
+  const bool is_local = real && origin_is_local(real, model->test);
+  model->directory =
+      is_local && file_exists(recorded) ? xstrdup(recorded) : path_join(real ?: run, STORE_SYSTEM);
+  free(real);
+  if (!is_local && !trusts)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "nothing was executed, because the run is not marked as one that you made here. Its model is the command %.150s in %.200s. "
+        "Check those files and add --trust, or name a program with --model-command",
+        shell_word(command), shell_word(model->directory));
+  model->command =
+      (struct model_command){command, model->directory, document_integer(model->test, "model_timeout_ns", 0)};
+  return 0;
+}
+
+void run_model_free(struct run_model *model) {
+  json_decref(model->test);
+  free(model->directory);
+  *model = (struct run_model){0};
+}

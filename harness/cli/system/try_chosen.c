@@ -1,0 +1,215 @@
+/* try_chosen.c: `assay system try` for a client that chooses its calls.
+ *
+ * No result is known in advance. The clients take turns on one key, each node is read, and the model judges
+ * that history. With one call at a time, a violation is nearly always a mistake in the client or the model.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "harness/check/model_process.h"
+#include "harness/cli/system/trial.h"
+
+#define CALLS 60
+#define CALLS_PER_TURN 4
+#define FINAL_STEPS_MAX 1000
+#define PAUSE_MS 100
+
+struct question {
+  bool is_done, is_answered;
+  uint64_t node;
+  struct bytes line;
+};
+
+static void on_chosen(void *context, const struct reply *reply) {
+  struct question *question = context;
+  question->is_done = true;
+  question->is_answered = reply->outcome == OUTCOME_OK;
+  question->node = reply->node;
+  bytes_clear(&question->line);
+  bytes_append_format(&question->line, "%.*s", (int)reply->answer.value.size, reply->answer.value.data);
+}
+
+/* Repeats the question while the client starts. Returns false if the trial was aborted. */
+static bool ask(struct trial *trial, size_t node, const struct choice_request *request,
+                struct question *question) {
+  const int64_t deadline_ns = time_monotonic_ns() + trial->start_ns;
+  while (!question->is_answered && !trial->failure[0]) {
+    question->is_done = false;
+    adapter_ask(trial->adapter, (trial->writer + node) % trial->nodes,
+                choices_question(trial->choices, request), on_chosen, question);
+    /* The adapter ends every question, and must do so before `question` is gone. */
+    while (!question->is_done)
+      uv_run(&trial->loop, UV_RUN_ONCE);
+    const bool is_starting = text_equal(text_of_bytes(&question->line), text_of("\"no-client\"")) &&
+                             time_monotonic_ns() < deadline_ns;
+    if (!question->is_answered && !is_starting && !trial->failure[0])
+      snprintf(trial->failure, sizeof trial->failure,
+               "the client of n%" PRIu64 " did not answer \"" CHOICE_FUNCTION "\" for the key %s%s: %.40s",
+               question->node, request->key, request->is_final ? " with \"final\"" : "",
+               (const char *)question->line.data);
+  }
+  return !trial->failure[0];
+}
+
+/* Makes the call that the client chooses. Returns NULL if there is none, or if the trial was aborted. */
+static const struct operation *make_call(struct trial *trial, size_t node,
+                                         const struct choice_request *request, bool *has_more) {
+  struct question question = {0};
+  struct choice choice = {0};
+  struct error error;
+  const struct operation *operation = NULL;
+  if (ask(trial, node, request, &question) &&
+      choices_take(trial->choices, request, question.node, text_of_bytes(&question.line), &choice, &error) !=
+          0)
+    snprintf(trial->failure, sizeof trial->failure, "%s", error.message);
+  if (!trial->failure[0] && choice.call.function.data)
+    operation = trial_call(trial, node, &choice.call);
+  if (operation && operation->answer->code == ANSWER_UNSUPPORTED)
+    snprintf(trial->failure, sizeof trial->failure,
+             "the client chose the function %s, and then answered that it is unsupported", choice.function);
+  if (operation && !request->is_final) {
+    const struct answer answer = operation_answer(operation);
+    choices_learn(trial->choices, request, &choice.call, operation->outcome, &answer);
+  }
+  *has_more = choice.has_more;
+  bytes_free(&question.line);
+  return trial->failure[0] ? NULL : operation;
+}
+
+/* Each try has its own key, so that the unknown outcomes of the start stay apart. */
+static void await_service(struct trial *trial) {
+  for (size_t i = 0; !trial->failure[0]; i++) {
+    struct choice_request request = {0};
+    snprintf(request.key, sizeof request.key, "\"k0-%zu\"", i);
+    const struct operation *operation = make_call(trial, i % trial->nodes, &request, &(bool){false});
+    if (operation && operation->outcome == OUTCOME_OK && !call_answers(operation->arguments))
+      return;
+    if (time_monotonic_ns() >= trial->serve_by_ns && !trial->failure[0])
+      snprintf(trial->failure, sizeof trial->failure, "no write succeeded within %d s: %s",
+               (int)(trial->start_ns / NS_PER_S),
+               trial->history->count > 0 ? "see the client's log and the nodes' logs"
+                                         : "the client chose no call");
+    if (!operation || !operation_observes_state(operation))
+      uv_sleep(PAUSE_MS);
+  }
+}
+
+/* Prints the first call of each function with each outcome. */
+static void print_call(const struct operation *operation, bool is_final, struct words *printed) {
+  char kind[200], text[300];
+  snprintf(kind, sizeof kind, "%s %s", operation->arguments->function.data,
+           operation->outcome == OUTCOME_OK ? "ok" : excerpt_of(operation_output(operation)).text);
+  if (!is_final && words_have(printed, kind))
+    return;
+  words_add(printed, "%s", kind);
+  operation_print(operation, text, sizeof text);
+  const bool is_unchecked = operation->outcome == OUTCOME_FAIL && !operation_observes_state(operation);
+  printf("%-6s n%d  %s%s\n", is_final ? "final" : "call", operation->node, text,
+         is_unchecked ? " (not an error of the model, so not checked)" : "");
+}
+
+static void take_turns(struct trial *trial, const struct choice_request *request, struct words *printed) {
+  for (size_t i = 0, node = 0; i < CALLS && !trial->failure[0]; i++) {
+    struct choice_request own = *request;
+    own.prefers_read = i % CALLS_PER_TURN == CALLS_PER_TURN - 1;
+    const struct operation *operation = make_call(trial, node, &own, &(bool){false});
+    if (operation)
+      print_call(operation, false, printed);
+    /* A follower may refuse everything. */
+    if (own.prefers_read || !operation || !operation_observes_state(operation))
+      node = (node + 1) % trial->nodes;
+  }
+}
+
+/* Returns true if the node has answered all calls of the final read. */
+static bool read_at(struct trial *trial, size_t node, struct choice_request request, struct words *printed) {
+  request.is_final = true;
+  for (bool has_more = true; has_more && request.step < FINAL_STEPS_MAX; request.step++) {
+    const struct operation *operation = make_call(trial, node, &request, &has_more);
+    if (!operation)
+      return request.step > 0;
+    print_call(operation, request.step == 0, printed);
+    if (!operation_observes_state(operation))
+      return false;
+  }
+  return request.step < FINAL_STEPS_MAX;
+}
+
+static void read_everywhere(struct trial *trial, const struct choice_request *request,
+                            struct words *printed) {
+  bool is_read = false;
+  for (size_t node = 0; node < trial->nodes; node++)
+    is_read |= read_at(trial, node, *request, printed);
+  if (is_read || trial->failure[0])
+    return;
+  printf(
+      "WRONG  --  the final read ended at no node: for \"final\", choose calls that show all that the key holds, and end them\n");
+  trial->wrong++;
+}
+
+static struct consistency level_of(const struct system_description *system) {
+  struct consistency level = {0};
+  if (system->consistency)
+    consistency_parse("consistency", text_of(system->consistency), &level, NULL);
+  const bool fits = system->consistency && consistency_check_model(level, system->model, NULL) == 0;
+  return fits ? level : (struct consistency){model_own_level(model_traits(text_of(system->model)))};
+}
+
+static void judge(struct trial *trial) {
+  const struct system_description *system = trial->settings.system;
+  const struct model_command model = model_command_of(system);
+  struct history *history = trial->history;
+  char total[24];
+  snprintf(total, sizeof total, "%" PRId64, system->bank_total);
+  history->model = history_text(history, system->model, strlen(system->model));
+  history->conventions = (struct conventions){.consistency = level_of(system), .is_of_run = true};
+  const struct check_options options = {
+      .minimise = true, .initial = model_traits(history->model)->kind == OBJECT_BANK ? total : NULL};
+  struct check_result result = {0};
+  struct error error;
+  if (model_process_check(&model, history, &options, &result, &error) != 0) {
+    snprintf(trial->failure, sizeof trial->failure, "%s", error.message);
+  } else if (result.verdict == VERDICT_VALID) {
+    printf("right  --  the model %s allows all %zu calls\n", system->model, history->count);
+  } else {
+    printf("WRONG  --  %s\n", result.explanation);
+    trial->wrong++;
+  }
+  check_result_free(&result);
+}
+
+void try_chosen(struct trial *trial) {
+  const struct system_description *system = trial->settings.system;
+  const struct model_command model = model_command_of(system);
+  const struct choice_request request = {.key = "\"k1\""};
+  struct words printed = {0};
+  struct error error;
+  if (model_process_declare(&model, &trial->declaration, &error) != 0) {
+    snprintf(trial->failure, sizeof trial->failure, "%s", error.message);
+    return;
+  }
+  trial->choices = choices_new(&(struct choices_options){
+      .model = system->model, .declaration = &trial->declaration, .seed = 1, .shard_count = 1});
+  await_service(trial);
+  take_turns(trial, &request, &printed);
+  if (model_stores_data(model_traits(text_of(system->model))))
+    read_everywhere(trial, &request, &printed);
+  if (!trial->failure[0])
+    judge(trial);
+  words_free(&printed);
+}
+
+/* Repeats the last successful write and read. */
+void try_chosen_without_nodes(struct trial *trial) {
+  struct arguments last[2] = {0};
+  for (size_t i = 0; i < trial->history->count; i++) {
+    const struct operation *operation = &trial->history->operations[i];
+    if (operation->outcome == OUTCOME_OK)
+      last[call_answers(operation->arguments)] = operation_arguments(operation);
+  }
+  for (size_t i = 0; i < ARRAY_SIZE(last); i++)
+    if (last[i].function.data)
+      trial_call_without_nodes(trial, &last[i]);
+}
