@@ -77,12 +77,13 @@ bool declaration_has_error(const struct declaration *declaration, struct text er
   return false;
 }
 
-void declaration_apply(const struct declaration *declaration, struct history *history) {
+static void apply(const struct declaration *declaration, struct history *history) {
+  const bool has_roles = model_is_program(history->model);
   for (struct operation *at = history->operations; at < history->operations + history->count; at++) {
     if (at->arguments->kind != OPERATION_CALL)
       continue;
     /* Only calls of one function share their arguments, so all of them get the same role. */
-    if (at->arguments->role == CALL_BY_NAME)
+    if (has_roles && at->arguments->role == CALL_BY_NAME)
       ((struct arguments *)at->arguments)->role = declaration_role(declaration, at->arguments->function.data);
     if (at->outcome != OUTCOME_FAIL || !declaration_has_error(declaration, operation_output(at)))
       continue;
@@ -96,7 +97,7 @@ void declaration_apply(const struct declaration *declaration, struct history *hi
 void declaration_apply_header(struct history *history) {
   struct declaration declaration = {0};
   const struct text object = history_header_member(history, DECLARATION_MEMBER);
-  if (model_is_program(history->model) && object.data && declaration_parse(object, &declaration))
-    declaration_apply(&declaration, history);
+  if (object.data && declaration_parse(object, &declaration))
+    apply(&declaration, history);
   declaration_free(&declaration);
 }

@@ -1,7 +1,8 @@
 /* declaration.h: what a user's model says about its functions and errors, in its first line.
  *
  * The history of a run has a copy in its header, so that reports can tell reads from writes, and refusals
- * from outages, without starting the model. */
+ * from outages, without starting the model. With a built-in model, the copy has only the errors of the
+ * description's key `refusals`. */
 #ifndef ASSAY_HISTORIES_DECLARATION_H
 #define ASSAY_HISTORIES_DECLARATION_H
 
@@ -30,9 +31,8 @@ enum declared_role declaration_role(const struct declaration *declaration, const
 /* `error` is JSON, or absent for null. */
 bool declaration_has_error(const struct declaration *declaration, struct text error);
 
-/* Gives the calls their roles, and those with a declared error the code ANSWER_DECLARED. */
-void declaration_apply(const struct declaration *declaration, struct history *history);
-/* Does that with the declaration in the header of a history for a user's model, if there is one. */
+/* If the history's header has a declaration, gives the calls of a user's model their roles, and all calls
+ * with a declared error the code ANSWER_DECLARED. */
 void declaration_apply_header(struct history *history);
 
 #endif

@@ -39,6 +39,7 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"model", FLAG_STRING, &system->model, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
       {{"model-command", FLAG_STRING, &system->model_command}, .syntax = VALUE_COMMAND},
       {{"bank-total", FLAG_INT, &system->bank_total, NULL, NULL, 1, 9e15}, .syntax = VALUE_NUMBER},
+      {{"refusals", FLAG_STRING, &reading->refusals}, .syntax = VALUE_LIST},
       {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"version", FLAG_STRING, &system->version, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"action", FLAG_STRING}, .syntax = VALUE_COMMAND, .repeats = true},
@@ -494,6 +495,13 @@ static int check(const struct reading *reading, struct system_description *syste
   system->syncs_start =
       reading->synced_start ? is_word(reading->synced_start, "yes") : system_has_images(system);
   description_split(reading->needs, &system->needs);
+  separate_by_commas(reading->refusals);
+  system->refusals = words_of_lists((const char *const[]){reading->refusals, NULL});
+  if (status == 0 && reading->refusals && system->models.count == 1 &&
+      (system->model_command || system_lists_model(system, "fs")))
+    status =
+        REFUSE(reading, line_of(reading, "refusals"), "the model %s has its own errors: %s", system->model,
+               system->model_command ? "list these under \"errors\" in its first line" : "remove this line");
   system->has_mounts = model_traits(text_of(system->model))->kind == OBJECT_DIRECTORY;
   system->file_system = system->ours || strcmp(system->model, "fs") == 0;
   return status;
@@ -515,7 +523,7 @@ static int read_text(const char *path, const char *text, struct system_descripti
   char *const texts[] = {reading.disk,         reading.questions,        reading.processes, reading.variables,
                          reading.tmp,          reading.environment,      reading.needs,     reading.external,
                          reading.client_roles, reading.shared_directory, reading.access,    reading.clock,
-                         reading.synced_start};
+                         reading.synced_start, reading.refusals};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   container_free(&reading.defaults.container);
@@ -563,6 +571,7 @@ void system_free(struct system_description *system) {
   actions_free(system);
   words_free(&system->variables);
   words_free(&system->models);
+  words_free(&system->refusals);
   words_free(&system->needs);
   words_free(&system->addresses);
   free(system);

@@ -97,14 +97,15 @@ struct system_description {
   char *client;
   char *probe; /* for the built-in clients s3 and posix, the command that tries their features; otherwise NULL
                 */
-  bool has_node_mounts; /* the client uses mounts that the nodes make */
-  bool has_uploads;     /* the client writes some values as multipart uploads (base/operations/bodies.h) */
-  char *model;          /* the one in use, e.g. "register" */
-  struct words models;  /* all that the description lists */
-  char *model_command;  /* the program of the model PROGRAM_MODEL_NAME, or NULL */
-  int64_t bank_total;   /* the sum of the balances in each key of the model bank; 0 if that is not listed */
-  int64_t clients;      /* maximum number of logical clients per `client` process */
-  char *snapshots;      /* extra node arguments that cause frequent snapshots, or NULL */
+  bool has_node_mounts;  /* the client uses mounts that the nodes make */
+  bool has_uploads;      /* the client writes some values as multipart uploads (base/operations/bodies.h) */
+  char *model;           /* the one in use, e.g. "register" */
+  struct words models;   /* all that the description lists */
+  char *model_command;   /* the program of the model PROGRAM_MODEL_NAME, or NULL */
+  struct words refusals; /* the errors that are normal answers in the built-in models */
+  int64_t bank_total;    /* the sum of the balances in each key of the model bank; 0 if that is not listed */
+  int64_t clients;       /* maximum number of logical clients per `client` process */
+  char *snapshots;       /* extra node arguments that cause frequent snapshots, or NULL */
   /* Names of the environment variables that configure the system. A run records their values. */
   struct words variables;
   int64_t nodes;          /* default number of nodes */

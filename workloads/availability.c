@@ -17,7 +17,7 @@ const char *availability_rule_name(enum availability_rule rule) {
 
 bool availability_is_refusal(const struct operation *operation) {
   const enum answer_code code = operation->answer->code;
-  if (operation->outcome != OUTCOME_FAIL)
+  if (operation->outcome != OUTCOME_FAIL || code == ANSWER_DECLARED)
     return false;
   return operation->arguments->kind == OPERATION_CALL
              ? !operation_observes_state(operation) &&

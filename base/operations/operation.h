@@ -200,7 +200,7 @@ static inline bool answer_is_observation(enum answer_code code) {
   return code > ANSWER_OK && code <= ANSWER_VERSION_MISMATCH;
 }
 
-/* The code of a call that failed with an error which a user's model declares. */
+/* The code of a call that failed with an error which a user's model or description declares. */
 #define ANSWER_DECLARED ANSWER_INVALID
 
 static inline bool answer_is_indefinite(enum answer_code code) {

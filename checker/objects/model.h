@@ -167,6 +167,8 @@ struct object_model {
   uint16_t filling; /* Index in `functions` of the function that setup calls use to insert a value */
   /* Announces the history whose calls follow. Their atoms are new. Optional. */
   void (*begin)(const struct object_model *model, const struct history *history);
+  /* Announces the calls of a search. Optional. */
+  void (*enter)(const struct object_model *model, const struct object_calls *part);
   /* Validates a call's arguments and result, and may set its private fields, which its copies keep. Returns a
    * message that describes the expected format, or NULL if the call is well formed. Optional. */
   const char *(*decode)(struct atoms *atoms, struct call *call);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "checker/common/example.h"
 #include "checker/objects/check_calls.h"
@@ -12,7 +13,8 @@
 
 #define WARNED_ERRORS_MAX 5u
 #define CLASS_SIZE_MAX 48u
-#define ENTRY_BYTES 100u /* Estimated memory of a cached transition, or of a state without its text */
+#define KEPT_BYTES (16u << 20) /* A larger cache is not kept for the next key. */
+#define ENTRY_BYTES 100u       /* Estimated memory of a cached transition, or of a state without its text */
 
 struct cached_transition {
   struct hash key; /* Of the state and the call */
@@ -29,7 +31,8 @@ struct program_model {
   struct text_table states;
   struct history *texts;
   struct hash_table transitions;
-  uint64_t used_bytes, memory_limit;
+  uint64_t used_bytes, peak_bytes, memory_limit;
+  uint32_t key;                 /* Of the last search */
   bool has_answered_unknown[2]; /* Indexed by whether it allowed the call */
   struct bytes request;
   struct error failure; /* Once this is set, the program is not asked again. */
@@ -254,6 +257,26 @@ static bool apply(struct object_state *state, const struct call *call) {
   return true;
 }
 
+/* The keys of a run share hardly any state, so a long history would fill the memory with answers that are
+ * never used again. No search of another key is in progress, and each begins again at state 0. */
+static void enter(const struct object_model *model, const struct object_calls *part) {
+  struct program_model *own = CONTAINER_OF(model, struct program_model, model);
+  if (part->key != own->key && own->used_bytes > KEPT_BYTES) {
+    struct history *texts = own->texts;
+    const struct text initial = own->states.texts[0];
+    own->peak_bytes = MAX(own->peak_bytes, own->used_bytes);
+    hash_table_free(&own->transitions, sizeof(struct cached_transition));
+    text_table_free(&own->states);
+    own->transitions = (struct hash_table){0};
+    own->states = (struct text_table){0};
+    own->texts = history_new();
+    own->used_bytes = 0;
+    add_state(own, initial);
+    history_free(texts);
+  }
+  own->key = part->key;
+}
+
 static void begin(const struct object_model *model, const struct history *history) {
   struct program_model *own = CONTAINER_OF(model, struct program_model, model);
   assert(own->transitions.count == 0); /* They would refer to other atoms. */
@@ -361,6 +384,7 @@ int check_with_program(const struct history *history, const struct check_options
                                     .compared = sizeof(uint32_t),
                                     .accumulates = true,
                                     .begin = begin,
+                                    .enter = enter,
                                     .apply = apply,
                                     .write_state = write_state,
                                     .give_reason = give_reason};
@@ -373,7 +397,7 @@ int check_with_program(const struct history *history, const struct check_options
     check_result_free(result);
     status = error_set(error, own.failure.code, "%s", own.failure.message);
   }
-  result->peak_bytes += own.used_bytes;
+  result->peak_bytes += MAX(own.peak_bytes, own.used_bytes);
   if (status == 0 && result->verdict == VERDICT_VALID) {
     warn_of_failures(&own, &result->warnings);
     warn_of_no_read(&own, &result->warnings);

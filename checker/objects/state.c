@@ -29,6 +29,8 @@ void state_roll_back(struct object_state *state, size_t mark) {
 struct object_state state_make(const struct object_model *model, struct object_calls *part,
                                const struct order_budget *budget) {
   struct object_state state = {.model = model, .atoms = part->atoms, .budget = budget};
+  if (model->enter)
+    model->enter(model, part);
   state.memory = xcalloc(1, (model->prepare ? model->prepare(part) : model->compared) + 1);
   state.knowledge = part->knowledge;
   for (uint32_t i = 0; i < part->given; i++) {

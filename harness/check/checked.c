@@ -51,13 +51,17 @@ static int decide(struct checked *checked, const struct check_flags *flags,
                   const struct check_options *options, struct error *error) {
   struct error own = {0};
   struct run_model model = {{flags->history.model_command, .timeout_ns = flags->history.model_timeout_ns}};
+  struct check_options given = *options;
   int status = 0;
   if (!model.command.command && model_is_program(checked->history->model)) {
     char *run = checked_sibling_path(checked->path, ".");
     status = run_model_find(run, flags->trusts, &model, &own);
     free(run);
+    /* The check is that of the run, which has more time and names each class. */
+    given.time_budget_ns += flags->options.time_budget_ns > 0 ? 0 : history_span_ns(checked->history);
+    given.surveys |= given.minimise;
   }
-  status = status ?: model_process_check(&model.command, checked->history, options, &checked->result, &own);
+  status = status ?: model_process_check(&model.command, checked->history, &given, &checked->result, &own);
   run_model_free(&model);
   return status == 0 ? 0 : error_set(error, status, "%s: %s", checked->path, own.message);
 }

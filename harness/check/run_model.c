@@ -6,29 +6,39 @@
 #include "harness/store/origin.h"
 #include "harness/store/store.h"
 
+static void record_declaration(const struct declaration *declaration, json_t *test) {
+  struct bytes json = {0};
+  declaration_write(declaration, &json);
+  json_object_set_new(test, DECLARATION_MEMBER, json_loadb((const char *)json.data, json.size, 0, NULL));
+  bytes_free(&json);
+}
+
+static void record_refusals(const struct words *refusals, json_t *test) {
+  json_t *errors = json_array();
+  for (size_t i = 0; i < refusals->count; i++)
+    json_array_append_new(errors, document_text(refusals->items[i]));
+  json_object_set_new(test, DECLARATION_MEMBER, json_pack("{s:o}", "errors", errors));
+}
+
 int run_model_record(const struct system_description *system, json_t *test, struct error *error) {
   const struct model_command command = model_command_of(system);
   if (model_traits(text_of(system->model))->kind == OBJECT_BANK)
     document_set(test, "initial", system->bank_total);
+  if (!command.command && system->refusals.count > 0)
+    record_refusals(&system->refusals, test);
   if (!command.command)
     return 0;
   struct declaration declaration = {0};
-  struct bytes json = {0};
   struct error cause;
-  int status = model_process_declare(&command, &declaration, &cause);
-  if (status == 0) {
-    declaration_write(&declaration, &json);
-    json_object_set_new(test, DECLARATION_MEMBER, json_loadb((const char *)json.data, json.size, 0, NULL));
-    json_object_set_new(test, "model_command", document_text(command.command));
-    json_object_set_new(test, "model_directory", document_text(command.directory));
-    document_set(test, "model_timeout_ns", command.timeout_ns);
-  } else {
-    status =
-        error_set(error, ERR_UNAVAILABLE, "%s/system: model-command: %s", system->directory, cause.message);
-  }
-  bytes_free(&json);
+  const int status = model_process_declare(&command, &declaration, &cause);
+  record_declaration(&declaration, test);
   declaration_free(&declaration);
-  return status;
+  json_object_set_new(test, "model_command", document_text(command.command));
+  json_object_set_new(test, "model_directory", document_text(command.directory));
+  document_set(test, "model_timeout_ns", command.timeout_ns);
+  return status == 0 ? 0
+                     : error_set(error, ERR_UNAVAILABLE, "%s/system: model-command: %s", system->directory,
+                                 cause.message);
 }
 
 /* A local run uses its system's folder, so that it can be judged again after a fix to the model. Any other

@@ -142,6 +142,21 @@ static void print_counterexample(const struct checked *checked, const struct sur
   print_reason(checked, around);
 }
 
+/* Prints an example of each other class that a user's model has given. */
+static void print_other_classes(const struct survey *survey) {
+  struct bytes text = {0};
+  for (uint32_t i = 1; i < survey->count; i++) {
+    const struct anomaly_kind *kind = &survey->kinds[i];
+    bytes_append_format(&text, "\nAlso on %s: %s\n", quantity_of(kind->count, "key").text,
+                        anomaly_title(kind->anomaly ?: "violation without a class", kind->phenomenon).text);
+    history_print(kind->counterexample, SHOWN_MAX, "", &text);
+    bytes_append_format(&text, "%s\n", kind->explanation);
+  }
+  if (text.size > 0)
+    fwrite(text.data, 1, text.size, stdout);
+  bytes_free(&text);
+}
+
 /* Prints a violation outside the history: a run with a valid history is still invalid if its replicas
  * diverged or it did not recover. */
 static void print_other_violation(const json_t *result) {
@@ -177,10 +192,12 @@ static int explain(void *context, struct error *error) {
     if (around.known && checked.run && is_as_recorded)
       focus_on_worst(checked.history, &around.timeline, json_object_get(checked.run, "final_read"),
                      &checked.result);
-    if (settings->json)
+    if (settings->json) {
       print_json(&checked, &around);
-    else
+    } else {
       print_counterexample(&checked, &around);
+      print_other_classes(&checked.result.survey);
+    }
     timeline_free(&around.timeline);
   } else {
     checked_print_good(&checked);

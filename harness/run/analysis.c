@@ -65,7 +65,10 @@ static void read_history(struct analysis *analysis, const char *path) {
   analysis->evidence.traffic = &analysis->traffic;
   analysis->evidence.count_seconds = time_seconds_since(counting_ns);
   if (analysis->timeline.final_read.began_ns != 0) {
-    analysis->evidence.losses = losses_count(analysis->history, analysis->timeline.final_read.began_ns);
+    /* Only the model knows what a chosen call has stored, so only the checker can find its loss. */
+    analysis->evidence.losses = model_is_chosen(analysis->history->model.data)
+                                    ? json_object()
+                                    : losses_count(analysis->history, analysis->timeline.final_read.began_ns);
     document_set(analysis->evidence.losses, "unread", analysis->timeline.final_read.unread);
     losses_note_gap(analysis->evidence.losses, analysis->history, &analysis->timeline);
   }
@@ -97,6 +100,13 @@ static void find_crashes(struct analysis *analysis) {
                       json_object_get(analysis->evidence.recorded, "log_errors"));
 }
 
+/* A user's model needs a round trip for each step, so its default budget grows with the run. */
+static int64_t time_budget_ns(const struct settings *settings) {
+  const bool grows = model_is_program(text_of(settings->cluster.system->model)) &&
+                     settings->time_budget_ns == settings_initial.time_budget_ns;
+  return settings->time_budget_ns + (grows ? settings->time_ns : 0);
+}
+
 /* Adds what a user needs after a failure of the model's program. */
 static void describe_model_failure(struct analysis *analysis, const char *log) {
   char *tail = log ? file_tail(log, MODEL_LINES_SHOWN, "  ") : xstrdup("");
@@ -114,7 +124,7 @@ static int decide(struct analysis *analysis, bool stores) {
   char *log = stores && model.command ? path_join(analysis->evidence.run, "logs/model.log") : NULL;
   model.log = log;
   /* A user's model may give each violation its own class, and a known one must not hide the others. */
-  const struct check_options options = {.time_budget_ns = settings->time_budget_ns,
+  const struct check_options options = {.time_budget_ns = time_budget_ns(settings),
                                         .memory_budget = (uint64_t)settings->memory_budget,
                                         .threads = processor_count(),
                                         .weaker_budget_ns = WEAKER_BUDGET_NS,
@@ -246,7 +256,7 @@ static json_t *run_analysis(const struct run_evidence *recorded) {
   if (pid == 0)
     _exit(analyse(recorded, true) == NULL);
   const enum stops_wait ending =
-      pid < 0 ? WAIT_ENDED : stops_reap(pid, recorded->settings->time_budget_ns + ANALYSIS_GRACE_NS, &status);
+      pid < 0 ? WAIT_ENDED : stops_reap(pid, time_budget_ns(recorded->settings) + ANALYSIS_GRACE_NS, &status);
   if (pid < 0)
     snprintf(how, sizeof how, "could not start");
   else if (ending == WAIT_TOO_LONG)

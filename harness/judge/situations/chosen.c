@@ -36,6 +36,9 @@ void count_chosen_calls(struct census *census) {
   const struct history *history = census->evidence->history;
   const int64_t start_ns = strength_start_ns(history, census->evidence->timeline);
   struct function_list list = {0};
+  /* A search may also have runs of built-in workloads. */
+  if (!model_is_chosen(history->model.data))
+    return;
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
     struct function_counts *counts = counts_of(&list, at->arguments->function.data);
     counts->ok += at->outcome == OUTCOME_OK;

@@ -39,7 +39,8 @@ static const struct situation {
     {"failover", "changes of the leader during a fault", count_failovers, FAULTS | NODES, FAULT_PART},
     {NULL, NULL, count_shapes}, /* The workload names these. */
     {"call", "successful calls of a function that the client chose", count_chosen_calls, CHOSEN, NAME_PART},
-    {"error", "failures with an error that the model declares", count_declared_errors, CHOSEN, NAME_PART},
+    {"error", "failures with an error that the model or the description declares", count_declared_errors, 0,
+     NAME_PART},
     {"list:pages", "successful listings of several pages", count_paged_listings, LISTINGS},
     {"readdir:pages", "successful listings of several pages", count_paged_listings, LARGE},
     {"data-read", "reads that returned data during the load", count_data_reads, DATA, NODE_PART},
@@ -260,7 +261,7 @@ static bool is_row_of(const struct situation *situation, const char *name, const
     return false;
   const char *colon = strchr(name + strlen(situation->name), ':');
   if (!colon)
-    return true;
+    return situation->part != NAME_PART;
   /* Only the run shows which functions the client has. */
   if (situation->part == NAME_PART)
     return colon[1] != '\0';
@@ -278,13 +279,13 @@ static bool is_row_of(const struct situation *situation, const char *name, const
 void situations_add_names(const struct settings *settings, struct words *names) {
   words_add_all(names, (const char *const[]){"all", REQUIRE_NONE, NULL});
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
-    if (at->name && at->count && !(settings && obstacle_to(at, settings)))
+    if (at->name && at->count && at->part != NAME_PART && !(settings && obstacle_to(at, settings)))
       words_add(names, "%s", at->name);
 }
 
 void situations_add_gap_names(struct words *names) {
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++)
-    if (at->name)
+    if (at->name && at->part != NAME_PART)
       words_add(names, "%s", at->name);
 }
 
@@ -318,8 +319,9 @@ static int check_name(const struct settings *settings, const struct words *shape
   }
   if (!is_known)
     error_set(error, ERR_BAD_INPUT,
-              "--require: this run has no situation '%.60s' (docs/reference/situations.md); use %s",
-              shown(name), (const char *)list.data);
+              "--require: this run has no situation '%.60s' (docs/reference/situations.md); use %s%s",
+              shown(name), may_use_model(settings, true) ? "call:FUNCTION, error:NAME, " : "",
+              (const char *)list.data);
   bytes_free(&list);
   words_free(&known);
   return is_known ? 0 : ERR_BAD_INPUT;
@@ -339,7 +341,7 @@ int situations_check_required(const struct settings *settings, const struct word
  * does not matter. */
 static bool is_gap_name(const char *name, const struct words *known) {
   const char *colon = strrchr(name, ':');
-  if (situation_is_within(name, "call") || situation_is_within(name, "error"))
+  if (text_begins(text_of(name), text_of("call:")) || text_begins(text_of(name), text_of("error:")))
     return true;
   if (words_have(known, name) || !colon)
     return words_have(known, name);

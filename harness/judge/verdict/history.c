@@ -75,9 +75,9 @@ static void add_other_classes(const struct survey *survey, struct judgement *jud
   for (uint32_t i = 1; i < survey->count; i++) {
     const struct anomaly_kind *kind = &survey->kinds[i];
     const struct class_name class = class_with(usual_classes[CHECK_HISTORY], kind->phenomenon ?: "");
-    add_violation(judgement, class.text, "The model also finds a %s on %s: %s",
+    add_violation(judgement, class.text, "The model also finds a %s on %s; assay explain shows one.",
                   anomaly_title(kind->anomaly ?: "violation without a class", kind->phenomenon).text,
-                  quantity_of(kind->count, "key").text, kind->explanation);
+                  quantity_of(kind->count, "key").text);
   }
 }
 
