@@ -60,6 +60,7 @@ struct client_session {
   enum read_result last_read; /* The result of the session's last read. */
   struct lease leases[LEASES_MAX];
   struct choice_request question; /* The last one, if the client chooses its calls */
+  unsigned lost_questions;        /* Those of the final read that its programs have read and not answered */
   bool has_more;                  /* See struct choice. */
   struct postponed_reply {        /* See objects/damage.h. */
     int64_t since_ns;             /* 0 if there is none */

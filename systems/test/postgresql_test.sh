@@ -17,6 +17,11 @@ run --workload rw-register --nemesis kill --time 20s | jq -e '.verdict == "valid
 result=$(ISOLATION='repeatable read' run --nemesis none --time 5s) || true
 jq -e '.verdict == "invalid" and .phenomenon == "G2-item" and .strongest == ["strong-snapshot-isolation"]' <<<"$result"
 
+bank() { "$ASSAY_BIN/assay" run --system postgresql-bank --store "$scratch" --json "$@" | tail -n 1; }
+bank --nemesis kill --time 10s | jq -e '.verdict == "valid" and .consistency == "balances"'
+result=$(ISOLATION='read committed' bank --nemesis none --time 3s) || true
+jq -e '.verdict == "invalid" and .anomaly == "wrong total"' <<<"$result"
+
 # The server refuses connections without the run's password, and the caller's variables reach neither it nor the client.
 cp -rL "$(dirname "$0")/../postgresql" "$scratch/probed"
 cat >"$scratch/probed/probe.py" <<'END'

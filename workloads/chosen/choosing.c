@@ -7,6 +7,8 @@
 #define REST_MS                                                                                              \
   5 /* Without a rate, a client that has nothing to call would otherwise keep two processors busy. */
 
+#define LOST_QUESTIONS_MAX 3
+
 static void on_rested(uv_timer_t *timer) {
   struct client_process *process = timer->data;
   for (struct client_session *session; (session = session_queue_pop(&process->resting));)
@@ -33,6 +35,33 @@ static void rest(struct client_session *session, const struct reply *reply) {
     uv_timer_start(&process->rest_timer, on_rested, REST_MS, 0);
 }
 
+/* A question needs no server. If program after program fails at it, the unread keys must not be blamed on the
+ * node. One program for several clients may have been ended for another's call. */
+static int check_final_question(struct client_session *session, const struct reply *reply,
+                                struct error *error) {
+  if (!session->question.is_final || reply->outcome != OUTCOME_INFO ||
+      ++session->lost_questions < LOST_QUESTIONS_MAX)
+    return 0;
+  const bool has_ended = text_equal(reply->answer.value, text_of("\"client-ended\""));
+  if (!has_ended && session->process->options->system->clients > 1)
+    return 0;
+  return error_set(
+      error, ERR_BAD_INPUT,
+      "the client of n%d %s on \"" CHOICE_FUNCTION
+      "\" with \"final\" for the key %s, step %zu; see its log and docs/reference/client-protocol.md",
+      (int)reply->node, has_ended ? "keeps exiting" : "keeps hanging", session->question.key,
+      session->question.step);
+}
+
+static int take_choice(struct client_session *session, const struct reply *reply, struct choice *choice,
+                       struct error *error) {
+  const int status = check_final_question(session, reply, error);
+  if (status != 0 || reply->outcome != OUTCOME_OK)
+    return status;
+  return choices_take(session->process->choices, &session->question, reply->node, reply->answer.value, choice,
+                      error);
+}
+
 static void on_chosen(void *context, const struct reply *reply) {
   struct client_session *session = context;
   struct client_process *process = session->process;
@@ -43,8 +72,7 @@ static void on_chosen(void *context, const struct reply *reply) {
   assert(!session->busy && process->choosing > 0);
   process->choosing--;
   process->busy--;
-  if (reply->outcome == OUTCOME_OK && choices_take(process->choices, &session->question, reply->node,
-                                                   reply->answer.value, &choice, &error) != 0) {
+  if (take_choice(session, reply, &choice, &error) != 0) {
     process_fail(process, EXIT_HARNESS, &error);
     return;
   }

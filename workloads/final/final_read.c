@@ -419,23 +419,24 @@ void final_read_answered(struct client_session *session, const struct reply *rep
     end_round(read);
 }
 
-/* After some calls, no call means that the key is read. At once, it means that the client cannot read it. */
+/* No call ends the reading of a key. At step 0, the key has nothing that the client could read, which says
+ * nothing about the node. */
 static void take_no_call(struct final_read *read, const struct client_session *session,
                          const struct reply *reply) {
   const struct reader_state *reader = &read->readers[session->index];
   struct node_progress *node = &read->nodes[session->final_node - 1];
   const size_t item = reader->reading.item;
-  const bool is_complete = reply->outcome == OUTCOME_OK && reader->reading.done > 0;
-  if (is_complete && read->trial) {
-    convergence_note(read->trial, session->final_node - 1, item, reader->state);
-  } else if (is_complete) {
-    record_answer(read, node, item);
-  } else {
+  if (reply->outcome != OUTCOME_OK) {
     node->misses++;
     node->items[item] = read->trial ? node->items[item] : ITEM_REFUSED;
-    snprintf(node->error, sizeof node->error, "the client %s the final read of %s",
-             reply->outcome == OUTCOME_OK ? "chose no call for" : "did not answer the question about",
+    snprintf(node->error, sizeof node->error, "the client did not answer the question about %s",
              session->question.key);
+  } else if (read->trial) {
+    convergence_note(read->trial, session->final_node - 1, item, reader->state);
+  } else if (reader->reading.done > 0) {
+    record_answer(read, node, item);
+  } else {
+    node->items[item] = ITEM_ANSWERED;
   }
 }
 

@@ -283,39 +283,57 @@ static void append_conflict(const struct window *window) {
   replay_end(&replay);
 }
 
-/* The culprit is rejected in each state from its invocation to its completion. The latest of them has all
- * that the culprit could have seen, so it gives the class. A concurrent change may alter the reason, so each
- * different one is shown. */
+/* Returns the last position at which the culprit could stand. The order has it if another result needs its
+ * effect. */
+static uint32_t latest_position(const struct window *window) {
+  uint32_t position = window->earliest;
+  while (position < window->order.count && window->order.calls[position] != window->culprit)
+    position++;
+  return position;
+}
+
+static void append_rejection(struct reason *reason, const struct object_state *state,
+                             const struct rejection *rejection) {
+  struct bytes json = {0};
+  reason->model->write_state(state, &json);
+  bytes_append(&reason->text, rejection->why.data, rejection->why.size);
+  reason_append(reason, "\n  in the state ");
+  bytes_append_shown(&reason->text, (const char *)json.data, json.size);
+  bytes_free(&json);
+}
+
+/* Asks a user's model about each state from the culprit's invocation to its completion. The latest rejection
+ * has seen the most, so it gives the class. A concurrent change may alter the reason, so each different one
+ * is shown. */
 static void append_rejections(const struct window *window) {
   struct reason *reason = window->reason;
+  const struct call *culprit = &window->past.calls[window->culprit];
+  const uint32_t latest = latest_position(window);
   struct replayed replay = replay_begin(window);
-  struct bytes previous = {0}, state = {0};
-  for (uint32_t position = window->earliest, shown = 0; position <= window->order.count; position++) {
+  struct bytes previous = {0};
+  for (uint32_t position = window->earliest, shown = 0; position <= latest; position++) {
     struct rejection rejection = {0};
     replay_until(&replay, window, position);
-    reason->model->give_reason(&replay.state, &window->past.calls[window->culprit], &rejection);
-    reason->class = rejection.class;
+    if (!state_allows(&replay.state, culprit))
+      reason->model->give_reason(&replay.state, culprit, &rejection);
+    reason->class = rejection.class ?: reason->class;
     const bool is_new =
         rejection.why.size > 0 && !text_equal(text_of_bytes(&rejection.why), text_of_bytes(&previous));
-    if (!is_new || (shown >= REJECTIONS_MAX && position < window->order.count)) {
+    if (!is_new || (shown >= REJECTIONS_MAX && position < latest)) {
       bytes_free(&rejection.why);
       continue;
     }
-    if (shown++ == 0)
-      reason_append(reason, "\nThe model rejects it: ");
-    else
-      reason_append(reason, "\nAfter the concurrent index %" PRIu64 ": ",
+    reason_append(reason, "\nThe model rejects it");
+    if (position > window->earliest)
+      reason_append(reason, " after the concurrent index %" PRIu64,
                     reason_operation(reason, window->order.calls[position - 1])->invoke_index);
-    bytes_append(&reason->text, rejection.why.data, rejection.why.size);
-    bytes_clear(&state);
-    reason->model->write_state(&replay.state, &state);
-    reason_append(reason, "\n  in the state ");
-    bytes_append_shown(&reason->text, (const char *)state.data, state.size);
+    reason_append(reason, ": ");
+    append_rejection(reason, &replay.state, &rejection);
     bytes_free(&previous);
     previous = rejection.why;
+    shown++;
   }
   bytes_free(&previous);
-  bytes_free(&state);
   replay_end(&replay);
 }
 

@@ -33,17 +33,16 @@ static void execute(struct cells *state, const struct cells *call, struct bytes 
 static struct history *requests; /* Interns the requests of one check */
 
 static int exchange(void *context, struct text request, struct text *response, struct error *error) {
-  (void)context, (void)error;
+  (void)error;
   static char line[100];
   if (!request.data) {
     history_free(requests);
     requests = history_new();
-    *response = text_of("{\"initial\":0,\"reads\":[\"balance\"],\"errors\":[\"low\"]}");
+    *response = text_of(context);
     return 0;
   }
   const uint32_t count = requests->text_count;
-  if (history_text(requests, request.data, request.size).number <= count)
-    cr_assert_fail("asked twice: %s", request.data);
+  const bool is_repeated = history_text(requests, request.data, request.size).number <= count;
   const char *f, *type;
   int state, value;
   json_t *call = json_loadb(request.data, request.size, 0, NULL), *result;
@@ -53,22 +52,35 @@ static int exchange(void *context, struct text request, struct text *response, s
   const bool reads = *f == 'b', failed = *type == 'f';
   const int after = state + (*f == 'd' ? value : -value);
   const bool is_allowed = reads ? json_integer_value(result) == state : failed == (after < 0);
-  snprintf(line, sizeof line, "{\"ok\":%s,\"state\":%d}", is_allowed ? "true" : "false",
-           reads || failed ? state : after);
+  /* Only a rejection is asked about again, for its reason. */
+  if (is_repeated && is_allowed)
+    cr_assert_fail("asked twice: %s", request.data);
+  snprintf(line, sizeof line, "{\"ok\":%s,\"state\":%d,\"why\":\"wrong\",\"later\":1}",
+           is_allowed ? "true" : "false", reads || failed ? state : after);
   *response = text_of(line);
   json_decref(call);
   return 0;
 }
 
-static const struct simulation bank = {"{\"history\":1,\"model\":\"custom\"}",
-                                       draw,
-                                       print,
-                                       execute,
-                                       "\"type\":\"info\"",
-                                       {.program = &(const struct model_program){exchange}}};
+#define BANK(reads)                                                                                          \
+  {                                                                                                          \
+    "{\"history\":1,\"model\":\"custom\"}", draw, print, execute, "\"type\":\"info\"", {                     \
+      .program = &(const struct model_program) {                                                             \
+        exchange, (char[]) {                                                                                 \
+          "{\"initial\":0,\"" reads "\":[\"balance\"],\"errors\":[\"low\"]}"                                 \
+        }                                                                                                    \
+      }                                                                                                      \
+    }                                                                                                        \
+  }
+
+static const struct simulation bank = BANK("reads"), revealing_bank = BANK("reveals");
 
 Test(program, agrees_with_brute_force) {
   oracle_compare(&bank);
+}
+
+Test(program, reads_that_may_reveal_agree_with_brute_force) {
+  oracle_compare(&revealing_bank);
 }
 
 Test(program, long_histories_are_decided_and_explained) {

@@ -21,6 +21,7 @@ struct key_state {
   uint32_t refused_others; /* Failed writes of other clients at the node of `last_write`, since then */
   unsigned variety;        /* OTHER_CLIENT and OTHER_NODE, if the writes differ in that */
   bool has_data;
+  bool has_final_read;
 };
 
 /* The workloads write increasing numbers, so a table that is indexed by them keeps the recent writes. A prime
@@ -172,6 +173,7 @@ static void take_write(struct pass *pass, struct key_state *key, bool is_plain, 
   key->refused_others = 0;
   key->variety |= relation;
   key->has_data = write->invoke_event >= key->removed_until;
+  traffic->read_keys.chances += !key->first_write;
   key->first_write = key->first_write ?: write;
   key->last_write = write;
   uint32_t number;
@@ -194,8 +196,11 @@ static void take_access(struct pass *pass, uint64_t hash, unsigned action, struc
   struct key_state *key = hash_table_add(&pass->keys, sizeof *key, hash);
   if ((action & READS) && pass->has_result)
     take_read(pass, key, value);
-  if (pass->is_final)
+  if (pass->is_final) {
+    pass->traffic->read_keys.count += key->last_write && !key->has_final_read;
+    key->has_final_read = true;
     return;
+  }
   if (action & STORES)
     take_write(pass, key, action & IS_PLAIN, value);
   if ((action & REMOVES) && operation->outcome != OUTCOME_FAIL)

@@ -39,6 +39,8 @@ struct traffic {
   struct occurrences replicated_reads[CLUSTER_NODES_MAX + 1]; /* Reads of a write at another node */
   int64_t node_changes; /* Reads with data whose node differs from that of the previous one */
   int64_t final_data_reads;
+  struct occurrences
+      read_keys; /* The keys that got a call in the final read. Each written key is a chance. */
   /* Reads, including final ones, of a write from before the node's last restart. Each restart is a chance. */
   struct occurrences restart_reads;
   int64_t old_reads; /* Reads after the last step of an upgrade, of a write from before its first */

@@ -10,8 +10,8 @@ json=$(tail -n 1 <<<"$output")
 [ "$(jq '[.faults | to_entries[] | select(.value.family == "partition") | .value.installed] | add // 0' <<<"$json")" -eq 0 ] ||
   fail "a partition was installed without namespaces: $json"
 expect 0 'warning: the ports of the reference master are open' cat "$scratch/text"
-protected=$(cd "$ASSAY_BIN/../share/assay/systems" && grep -LE '^access +open' -- */system)
-[ "$protected" = postgresql/system ] || fail "only postgresql has a secret password, but these do not warn: $protected"
+protected=$(cd "$ASSAY_BIN/../share/assay/systems" && grep -LE '^access +open' -- */system | LC_ALL=C sort | xargs)
+[ "$protected" = 'postgresql-bank/system postgresql/system' ] || fail "only PostgreSQL has a secret password, but these do not warn: $protected"
 expect_nothing_left "after the run"
 expect 2 '^  partition: the host provider cannot cut links' "$assay" run --provider host --nemesis partition,kill --fault-interval 200ms --fault-duration 200ms \
   --time 5s --final 0s --clients 8 --floor 1 --seed 5 --store "$store"

@@ -51,12 +51,12 @@ answers() { echo "$start; while read -r _; do echo '$1'; ${2:-:}; done"; }
 refused() { expect 3 "$1" "$assay" check overdrawn.jsonl --model-command "$2" "${@:3}"; }
 refused 'ended without answering.*127' ./missing
 refused 'first line is .hello' 'echo hello; cat'
-refused 'first line is' "echo '{\"initial\":0,\"read\":[]}'; cat"
+refused 'did you mean "reads"' "echo '{\"initial\":0,\"read\":[]}'; cat"
 refused 'index 0: the model ended without answering.*"deposit"' "$start; read -r _; kill -KILL \$\$"
 refused 'closed its standard output' "$start; exec sleep 60 >&-"
 refused 'no line within 0.3 s' "$start; tail -f $scratch/short >/dev/null; :" --model-timeout 300ms
 refused 'more than 16 MiB' "$start; read -r _; head -c 20000000 /dev/zero"
-for nonsense in '' true '{"ok":1}' '{"ok":true,"next":1}' '{"ok":true,"ok":false}' '{"ok":true,"state":NaN}'; do
+for nonsense in '' true '{"ok":1}' '{"okay":true,"state":1}' '{"ok":true,"ok":false}' '{"ok":true,"state":NaN}'; do
   refused 'index 0: the model answered' "$(answers "$nonsense")"
 done
 refused 'without giving the next' "$(answers '{"ok":true}')"
