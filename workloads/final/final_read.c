@@ -46,14 +46,16 @@ enum item_state {
 
 struct node_progress {
   const struct node_reads *reads;
-  uint8_t *items;       /* The enum item_state of each item. */
-  int64_t *offsets;     /* For logs: how far each item has been read. */
-  size_t next_item;     /* Next item to consider; wraps around. */
-  size_t left;          /* Number of items not yet considered in this round. */
-  size_t answered_item; /* The last item that it answered, if it serves. */
+  uint8_t *items;   /* The enum item_state of each item. */
+  int64_t *offsets; /* For logs: how far each item has been read. */
+  size_t next_item; /* Next item to consider; wraps around. */
+  size_t left;      /* Number of items not yet considered in this round. */
+  size_t
+      answered_item; /* The last item that it answered, or else one for which its client has chosen a call. */
   unsigned misses, empty_rounds;
-  bool serves;    /* The node has answered at least one item. */
-  bool timed_out; /* The node's last miss was a timeout, and it has answered no item since. */
+  bool serves;     /* The node has answered at least one item. */
+  bool was_called; /* It has got a call. A client that chooses its calls may have none for any item. */
+  bool timed_out;  /* The node's last miss was a timeout, and it has answered no item since. */
   char error[300];
 };
 
@@ -258,7 +260,8 @@ static void end_round(struct final_read *read) {
 /* ---- Probes after the end ---- */
 
 bool final_read_can_probe(const struct final_read *read, size_t node) {
-  return read->item_count > 0 && read->nodes[node].reads->responsive;
+  const bool has_call = read->process->choices ? read->nodes[node].was_called : read->item_count > 0;
+  return has_call && read->nodes[node].reads->responsive;
 }
 
 static void probe_nodes(uv_timer_t *timer) {
@@ -400,6 +403,15 @@ bool final_read_still_waits(const struct client_session *session, const struct r
          reading_is_behind(&read->readers[session->index].reading, &session->request.args, &reply->answer);
 }
 
+static void note_chosen_call(struct final_read *read, const struct client_session *session) {
+  struct reading *reading = &read->readers[session->index].reading;
+  struct node_progress *node = &read->nodes[session->final_node - 1];
+  reading->has_more = session->has_more;
+  if (!node->was_called)
+    node->answered_item = reading->item;
+  node->was_called = true;
+}
+
 void final_read_answered(struct client_session *session, const struct reply *reply) {
   struct client_process *process = session->process;
   struct final_read *read = process->final_read;
@@ -410,7 +422,8 @@ void final_read_answered(struct client_session *session, const struct reply *rep
     return;
   }
   read->shared = node_reads_are_shared(process->node_reads, read->node_count);
-  read->readers[session->index].reading.has_more = session->has_more;
+  if (process->choices)
+    note_chosen_call(read, session);
   if (read->trial ? take_trial_reply(read, session, reply) : take_reply(read, session, reply))
     submit(read, session);
   else
