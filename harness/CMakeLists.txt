@@ -46,7 +46,7 @@ harness_sources(store/logs ending.c errors.c excerpts.c message.c panics.c)
 harness_sources(store/privacy masking.c place.c private.c)
 harness_sources(store/timeline groups.c leaderships.c timeline.c)
 harness_sources(check check_flags.c checked.c explanation.c explanation_events.c explanation_text.c focus.c follow.c
-  model_process.c outcomes.c recheck.c run_model.c split_brain.c)
+  lenient_model.c model_process.c outcomes.c recheck.c run_model.c split_brain.c)
 harness_sources(check/losses extent.c gaps.c ledger.c lists.c losses.c marked.c part.c paths.c)
 harness_sources(judge bounds.c class.c errors.c evidence.c recurrence.c statistics.c)
 harness_sources(judge/features features.c mounts.c violations.c)

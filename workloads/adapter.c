@@ -288,7 +288,7 @@ static const char *take_answer(struct adapter_program *program, const struct par
                {"info", OUTCOME_INFO, ANSWER_OTHER},
                {"unsupported", OUTCOME_FAIL, ANSWER_UNSUPPORTED}};
   struct adapter_call *call = find_call(program, response);
-  if (response->client < 0 && program->count > 1)
+  if (response->client < 0 && (program->count > 1 || (call && call->is_question)))
     return "the response lacks the \"client\" of its operation";
   size_t i = 0;
   while (i < ARRAY_SIZE(types) && !jscan_string_is(&response->type, types[i].name))
@@ -369,7 +369,7 @@ static void on_line(struct child *child, const char *given) {
   /* The program does not count as having answered, because it may connect only for its first call, and needs
    * the extra time then. */
   struct adapter_call *question = is_object ? find_call(program, &response) : NULL;
-  if (question && question->is_question) {
+  if (question && question->is_question && (response.client >= 0 || adapter->options.system->clients == 1)) {
     end_call(program, question, OUTCOME_OK, ANSWER_OK, text_of(line), NULL);
     return;
   }

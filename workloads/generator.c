@@ -545,10 +545,16 @@ void generator_leave_frozen_keys(struct generator *generator) {
     generator->groups[group].frozen_key[0] = '\0';
 }
 
+/* A user's model may have a function of that name too, and that of the model etcd takes an object. */
+bool workload_is_transaction(const struct arguments *operation) {
+  return operation->kind == OPERATION_CALL && operation->role == CALL_BY_NAME &&
+         text_equal(operation->function, text_of(TRANSACTION_FUNCTION)) &&
+         !(operation->value.data && *operation->value.data == '{');
+}
+
 bool workload_is_write(const struct arguments *operation) {
   static const char append[] = "\"append\"", write[] = "[\"w\"";
-  if (operation->kind == OPERATION_CALL && operation->role == CALL_BY_NAME &&
-      text_equal(operation->function, text_of(TRANSACTION_FUNCTION)))
+  if (workload_is_transaction(operation))
     return operation->value.data &&
            (memmem(operation->value.data, operation->value.size, append, strlen(append)) ||
             memmem(operation->value.data, operation->value.size, write, strlen(write)));

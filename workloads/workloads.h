@@ -86,6 +86,8 @@ bool generator_next_cold(struct generator *generator, size_t client, int64_t now
 void generator_freeze_last_writes(struct generator *generator);
 void generator_leave_frozen_keys(struct generator *generator);
 
+/* Returns true for a call that has a list of steps. */
+bool workload_is_transaction(const struct arguments *operation);
 /* Returns true for a mutation of a file system, or a call that returns no data. */
 bool workload_is_write(const struct arguments *operation);
 /* The same for an operation of a history. */

@@ -21,6 +21,9 @@
 static int check_again(struct recheck *recheck, bool last, struct error *error) {
   struct culprit culprit = {0};
   const int status = recheck_look(recheck, last, &culprit, error);
+  if (culprit.failure[0] != '\0')
+    document_print(
+        json_pack("{s:s, s:o}", "event", "model-failed", "message", document_text(culprit.failure)));
   if (culprit.text[0] != '\0')
     document_print(json_pack("{s:s, s:I, s:I, s:I, s:o}", "event", "violation", "time_ns",
                              (json_int_t)time_monotonic_ns(), "completed_ns",

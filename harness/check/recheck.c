@@ -150,9 +150,12 @@ int recheck_look(struct recheck *recheck, bool last, struct culprit *culprit, st
   /* Once all writers have exited, only the last check remains. */
   if (__builtin_add_overflow(until_ns, SHARE * (time_running_ns() - began_ns), &recheck->due_ns))
     recheck->due_ns = INT64_MAX;
-  if (status != ERR_BUDGET)
+  if (status == 0 || (status != ERR_BUDGET && !recheck->model.command))
     return status;
-  /* The final check runs when the nodes have stopped and freed their memory. */
+  /* The final check runs when the nodes have stopped and freed their memory. It also reports a user's model
+   * that fails, and can be repeated after a fix, which a failed run cannot. */
+  if (status != ERR_BUDGET)
+    snprintf(culprit->failure, sizeof culprit->failure, "%s", error->message);
   recheck->verdict = VERDICT_UNKNOWN;
   recheck->is_over = true;
   return 0;

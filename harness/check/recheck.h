@@ -25,6 +25,7 @@ struct recheck {
 struct culprit {
   int64_t completed_ns, process;
   char text[600];
+  char failure[600]; /* Set instead if a user's model has failed, which ends the checks */
 };
 
 /* Checks the histories again if that is due or `last` is true. Fills in `culprit` when the verdict becomes

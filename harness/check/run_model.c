@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "harness/common/document.h"
+#include "harness/settings/settings.h"
 #include "harness/store/origin.h"
 #include "harness/store/store.h"
 
@@ -41,32 +42,58 @@ int run_model_record(const struct system_description *system, json_t *test, stru
                                  cause.message);
 }
 
+/* A model may depend on the variables that configure its system. A secret one was not stored, and keeps its
+ * current value. */
+static char *with_variables(const json_t *test, const char *command) {
+  struct bytes script = {0};
+  const char *name;
+  const json_t *value;
+  json_object_foreach(json_object_get(test, "variables"), name, value) {
+    if (!json_is_string(value) || document_lists(json_object_get(test, MASKED_VARIABLES), name))
+      continue;
+    bytes_append_format(&script, "export ");
+    bytes_append_shell_word(&script, name);
+    bytes_append_u8(&script, '=');
+    bytes_append_shell_word(&script, json_string_value(value));
+    bytes_append_format(&script, "; ");
+  }
+  bytes_append_format(&script, "%s", command);
+  return (char *)script.data;
+}
+
 /* A local run uses its system's folder, so that it can be judged again after a fix to the model. Any other
  * uses its copy, which the user can read before trusting it. */
-int run_model_find(const char *run, bool trusts, struct run_model *model, struct error *error) {
-  *model = (struct run_model){.test = document_read_in(run, "test.json", NULL)};
-  const char *command = document_string(model->test, "model_command", NULL);
-  if (!command)
-    return 0;
-  const char *recorded = document_string(model->test, "model_directory", "");
+static int take_model(const char *run, const json_t *test, bool trusts, struct run_model *model,
+                      struct error *error) {
+  const char *recorded = document_string(test, "model_directory", "");
   char *real = realpath(run, NULL);
-  const bool is_local = real && origin_is_local(real, model->test);
+  const bool is_local = real && origin_is_local(real, test);
   model->directory =
       is_local && file_exists(recorded) ? xstrdup(recorded) : path_join(real ?: run, STORE_SYSTEM);
+  model->script = with_variables(test, document_string(test, "model_command", ""));
   free(real);
   if (!is_local && !trusts)
     return error_set(
         error, ERR_BAD_INPUT,
-        "nothing was executed, because the run is not marked as one that you made here. Its model is the command %.150s in %.200s. "
-        "Check those files and add --trust, or name a program with --model-command",
-        shell_word(command), shell_word(model->directory));
+        "nothing was executed, because the run is not marked as one that you made here. Check the model_command and the variables in its test.json, "
+        "and the files in %.300s. Then add --trust, or name a program with --model-command",
+        shell_word(model->directory));
   model->command =
-      (struct model_command){command, model->directory, document_integer(model->test, "model_timeout_ns", 0)};
+      (struct model_command){model->script, model->directory, document_integer(test, "model_timeout_ns", 0)};
   return 0;
 }
 
+int run_model_find(const char *run, bool trusts, struct run_model *model, struct error *error) {
+  *model = (struct run_model){0};
+  json_t *test = document_read_in(run, "test.json", NULL);
+  const int status =
+      document_string(test, "model_command", NULL) ? take_model(run, test, trusts, model, error) : 0;
+  json_decref(test);
+  return status;
+}
+
 void run_model_free(struct run_model *model) {
-  json_decref(model->test);
+  free(model->script);
   free(model->directory);
   *model = (struct run_model){0};
 }

@@ -15,8 +15,7 @@
 /* All zero is a run with a built-in model. */
 struct run_model {
   struct model_command command;
-  json_t *test; /* It holds the command. */
-  char *directory;
+  char *script, *directory; /* `command` points to these. */
 };
 
 /* Adds the members for the system's model to a new test.json. Starts a user's model, to record its

@@ -329,6 +329,21 @@ static void print_fault_lines(FILE *out, const json_t *result) {
           duration_text(document_integer(result, "longest_gap_ms", 0) * NS_PER_MS, gap));
 }
 
+/* Only the user can tell whether such an error is an outage, or an answer that the model should check. */
+static void print_unchecked_errors(FILE *out, const json_t *result) {
+  const json_t *errors = json_object_get(result, "errors");
+  size_t printed = 0;
+  for (size_t i = 0; i < json_array_size(errors); i++) {
+    const json_t *error = json_array_get(errors, i);
+    if (document_is(error, "outcome", "fail") && !document_boolean(error, "checked", false))
+      fprintf(out, "%s%s (%s)", printed++ == 0 ? "errors   not checked: " : "; ",
+              excerpt_of(text_of(document_string(error, "text", ""))).text,
+              COUNT_TEXT(document_integer(error, "count", 0)));
+  }
+  if (printed > 0)
+    fputc('\n', out);
+}
+
 static void print_data_line(FILE *out, const json_t *result) {
   static const char *const doubts[] = {"unread", "lost", "duplicated", "unexpected"};
   const json_t *counts = json_object_get(result, "final_read");
@@ -352,6 +367,8 @@ static void print_pass(FILE *out, const json_t *result) {
   print_fault_lines(out, result);
   crash_points_print(out, json_object_get(result, CRASH_POINTS));
   print_data_line(out, result);
+  if (situations_find(json_object_get(result, "situations"), "strict-model")) /* The model is a user's. */
+    print_unchecked_errors(out, result);
   print_crashes(out, result);
   print_online(out, result);
 }

@@ -9,8 +9,8 @@
 
 #include "base/process/spawn.h"
 #include "harness/check/focus.h"
+#include "harness/check/lenient_model.h"
 #include "harness/check/losses/losses.h"
-#include "harness/check/model_process.h"
 #include "harness/common/document.h"
 #include "harness/common/stops.h"
 #include "harness/judge/bounds.h"
@@ -134,6 +134,8 @@ static int decide(struct analysis *analysis, bool stores) {
       model_process_check(&model, analysis->history, &options, &analysis->check, &analysis->error);
   if (status != 0 && model.command)
     describe_model_failure(analysis, log);
+  analysis->evidence.has_lenient_model =
+      status == 0 && analysis->check.verdict == VERDICT_VALID && model_is_lenient(&model, analysis->history);
   free(log);
   return status;
 }

@@ -10,6 +10,9 @@
 
 #define RECENT_WRITES 4u  /* How many a question of the load repeats */
 #define FUNCTIONS_MAX 100 /* Each is a situation, and is watched at each node. */
+/* The final read of a key may have this many steps, and more for each successful write. */
+#define STEPS_MAX 1000u
+#define STEPS_PER_WRITE 10u
 #define OLD_KEY_EVERY 16
 #define RECENT_KEYS 16u
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./"
@@ -62,15 +65,20 @@ void choices_free(struct choices *choices) {
   free(choices);
 }
 
+/* Returns NULL if the key has had no write. */
+static const struct used_key *find_key(const struct choices *choices, const struct choice_request *request) {
+  const struct key_slot *slot =
+      hash_table_find(&choices->slots, sizeof *slot, checksum(request->key, strlen(request->key)));
+  return slot ? &choices->keys[slot->position - 1] : NULL;
+}
+
 /* ---- Questions ---- */
 
 /* The programs of the clients share no memory, and a timeout replaces one. Without this list, a service that
  * cannot list its objects would have no races, and its final read would miss the ids that a former program
  * knew. */
 static void append_written(struct choices *choices, const struct choice_request *request) {
-  const struct key_slot *slot =
-      hash_table_find(&choices->slots, sizeof *slot, checksum(request->key, strlen(request->key)));
-  const struct used_key *key = slot ? &choices->keys[slot->position - 1] : NULL;
+  const struct used_key *key = find_key(choices, request);
   bytes_append_format(&choices->question, ",\"written\":[");
   if (key && key->count > 0) {
     const bool shows_all = request->is_final || key->count <= RECENT_WRITES;
@@ -169,6 +177,9 @@ static const char *take_choice(struct choices *choices, const struct choice_requ
                                     .value = spells_null(found[VALUE]) ? text_of(NULL) : found[VALUE]};
   if (!choices->model->functions)
     choice->call.role = declaration_role(choices->options.declaration, choice->function);
+  const struct used_key *key = find_key(choices, request);
+  if (request->is_final && request->step >= STEPS_MAX + STEPS_PER_WRITE * (key ? key->count : 0))
+    return "the final read of one key has taken over 1000 steps; end it with an answer without \"more\"";
   return request->is_final && request->step == 0 ? check_final(choices, choice) : NULL;
 }
 
@@ -216,7 +227,7 @@ static struct text or_null(struct text json) {
 /* A failed write counts as a use of its key too, because a broken system may have executed it. */
 void choices_learn(struct choices *choices, const struct choice_request *request,
                    const struct arguments *call, enum outcome outcome, const struct answer *answer) {
-  if (call_answers(call))
+  if (call_answers(call) || !model_stores_data(choices->model))
     return;
   struct used_key *key = add_key(choices, request);
   if (outcome != OUTCOME_OK)
@@ -229,7 +240,7 @@ void choices_learn(struct choices *choices, const struct choice_request *request
 }
 
 size_t choices_key_count(const struct choices *choices) {
-  return model_stores_data(choices->model) ? choices->key_count : 0;
+  return choices->key_count;
 }
 
 const char *choices_key(const struct choices *choices, size_t index) {

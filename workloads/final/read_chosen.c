@@ -3,9 +3,6 @@
 
 #include "workloads/final/readers.h"
 
-/* A key gets a few hundred calls, so this many are not needed to read what they have written. */
-#define STEPS_MAX 10000
-
 static void observe_nothing(struct read_plan *, const struct arguments *, enum outcome,
                             const struct answer *) {}
 
@@ -19,9 +16,8 @@ static struct arguments next_key(struct reading *reading) {
 }
 
 static enum reading_state learn_step(struct reading *reading, enum outcome, const struct answer *) {
-  if (!reading->has_more)
-    return READING_COMPLETE;
-  return ++reading->done > STEPS_MAX ? READING_ENDLESS : READING_CONTINUES;
+  reading->done++;
+  return reading->has_more ? READING_CONTINUES : READING_COMPLETE;
 }
 
 /* A probe reads a key again, because the client may have no call for an unused one. */

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "histories/transaction.h"
 #include "workloads/availability.h"
 #include "workloads/workloads.h"
 
@@ -19,7 +18,7 @@ static struct text function_of(const struct arguments *args) {
   if (args->kind != OPERATION_CALL)
     return text_of(operation_name(args->kind));
   /* A store that has become read-only still serves the other transactions. */
-  if (args->role == CALL_BY_NAME && text_equal(args->function, text_of(TRANSACTION_FUNCTION)))
+  if (workload_is_transaction(args))
     return text_of(workload_is_write(args) ? "transactions with writes" : "read-only transactions");
   return args->function;
 }

@@ -117,6 +117,15 @@ Test(choices, malformed_answers_are_refused_with_their_line) {
   declaration_free(&declaration);
 }
 
+Test(choices, only_a_txn_with_steps_may_be_a_read) {
+  struct arguments call = {OPERATION_CALL, .function = text_of("txn"), .value = text_of("[[\"r\",1,null]]")};
+  cr_assert_not(workload_is_write(&call));
+  call.role = CALL_WRITES;
+  cr_assert(workload_is_write(&call));
+  call = (struct arguments){OPERATION_CALL, .function = text_of("txn"), .value = text_of("{\"then\":[]}")};
+  cr_assert(workload_is_write(&call));
+}
+
 Test(choices, without_declared_reads_all_final_reads_must_begin_alike) {
   struct choices *choices =
       choices_new(&(struct choices_options){PROGRAM_MODEL_NAME, &(struct declaration){}, .shard_count = 1});

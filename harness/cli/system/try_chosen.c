@@ -2,18 +2,21 @@
  *
  * No result is known in advance. The clients take turns on one key, each node is read, and the model judges
  * that history. With one call at a time, a violation is nearly always a mistake in the client or the model.
- */
+
+ *
+ * Without faults there is no unknown outcome, which is the hardest part of a model. Some writes therefore end
+ their own key, and are judged again without their results. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/check/model_process.h"
+#include "harness/check/lenient_model.h"
 #include "harness/cli/system/trial.h"
 
 #define CALLS 60
 #define CALLS_PER_TURN 4
-#define FINAL_STEPS_MAX 1000
+#define HIDDEN_MAX 12
 #define PAUSE_MS 100
 
 struct question {
@@ -53,9 +56,22 @@ static bool ask(struct trial *trial, size_t node, const struct choice_request *r
   return !trial->failure[0];
 }
 
-/* Makes the call that the client chooses. Returns NULL if there is none, or if the trial was aborted. */
+/* The successful writes whose results the model does not get in the second check: one of each function. */
+struct hidden_writes {
+  struct words functions;
+  size_t positions[HIDDEN_MAX];
+};
+
+static bool should_hide(const struct hidden_writes *hidden, const struct operation *operation) {
+  return hidden && operation->outcome == OUTCOME_OK && !call_answers(operation->arguments) &&
+         !words_have(&hidden->functions, operation->arguments->function.data);
+}
+
+/* Makes the call that the client chooses. Returns NULL if there is none, or if the trial was aborted.
+ * `hidden` may be NULL. */
 static const struct operation *make_call(struct trial *trial, size_t node,
-                                         const struct choice_request *request, bool *has_more) {
+                                         const struct choice_request *request,
+                                         const struct hidden_writes *hidden, bool *has_more) {
   struct question question = {0};
   struct choice choice = {0};
   struct error error;
@@ -69,7 +85,9 @@ static const struct operation *make_call(struct trial *trial, size_t node,
   if (operation && operation->answer->code == ANSWER_UNSUPPORTED)
     snprintf(trial->failure, sizeof trial->failure,
              "the client chose the function %s, and then answered that it is unsupported", choice.function);
-  if (operation && !request->is_final) {
+  if (operation)
+    trial->history->operations[trial->history->count - 1].is_final = request->is_final;
+  if (operation && !request->is_final && !should_hide(hidden, operation)) {
     const struct answer answer = operation_answer(operation);
     choices_learn(trial->choices, request, &choice.call, operation->outcome, &answer);
   }
@@ -83,7 +101,7 @@ static void await_service(struct trial *trial) {
   for (size_t i = 0; !trial->failure[0]; i++) {
     struct choice_request request = {0};
     snprintf(request.key, sizeof request.key, "\"k0-%zu\"", i);
-    const struct operation *operation = make_call(trial, i % trial->nodes, &request, &(bool){false});
+    const struct operation *operation = make_call(trial, i % trial->nodes, &request, NULL, &(bool){false});
     if (operation && operation->outcome == OUTCOME_OK && !call_answers(operation->arguments))
       return;
     if (time_monotonic_ns() >= trial->serve_by_ns && !trial->failure[0])
@@ -113,8 +131,8 @@ static void print_call(const struct operation *operation, bool is_final, struct 
 static void take_turns(struct trial *trial, const struct choice_request *request, struct words *printed) {
   for (size_t i = 0, node = 0; i < CALLS && !trial->failure[0]; i++) {
     struct choice_request own = *request;
-    own.prefers_read = i % CALLS_PER_TURN == CALLS_PER_TURN - 1;
-    const struct operation *operation = make_call(trial, node, &own, &(bool){false});
+    own.prefers_read = i % CALLS_PER_TURN == 0;
+    const struct operation *operation = make_call(trial, node, &own, NULL, &(bool){false});
     if (operation)
       print_call(operation, false, printed);
     /* A follower may refuse everything. */
@@ -123,18 +141,20 @@ static void take_turns(struct trial *trial, const struct choice_request *request
   }
 }
 
-/* Returns true if the node has answered all calls of the final read. */
+/* Returns true if the node has answered all calls of the final read, and there was one. Prints nothing if
+ * `printed` is NULL. */
 static bool read_at(struct trial *trial, size_t node, struct choice_request request, struct words *printed) {
   request.is_final = true;
-  for (bool has_more = true; has_more && request.step < FINAL_STEPS_MAX; request.step++) {
-    const struct operation *operation = make_call(trial, node, &request, &has_more);
+  for (bool has_more = true; has_more; request.step++) {
+    const struct operation *operation = make_call(trial, node, &request, NULL, &has_more);
     if (!operation)
       return request.step > 0;
-    print_call(operation, request.step == 0, printed);
+    if (printed)
+      print_call(operation, request.step == 0, printed);
     if (!operation_observes_state(operation))
       return false;
   }
-  return request.step < FINAL_STEPS_MAX;
+  return true;
 }
 
 static void read_everywhere(struct trial *trial, const struct choice_request *request,
@@ -142,11 +162,32 @@ static void read_everywhere(struct trial *trial, const struct choice_request *re
   bool is_read = false;
   for (size_t node = 0; node < trial->nodes; node++)
     is_read |= read_at(trial, node, *request, printed);
+  /* All writes to a key may fail, so the client must also cope with the final read of an empty one. */
+  read_at(trial, 0, (struct choice_request){.key = "\"k3\""}, NULL);
   if (is_read || trial->failure[0])
     return;
   printf(
-      "WRONG  --  the final read ended at no node: for \"final\", choose calls that show all that the key holds, and end them\n");
+      "WRONG  --  no node answered a final read of the key: for \"final\", choose calls that show all that it holds\n");
   trial->wrong++;
+}
+
+/* Uses a new key until a write of a new function succeeds, and then reads the key. Returns false if there was
+ * no such write. */
+static bool hide_one_write(struct trial *trial, struct hidden_writes *hidden) {
+  struct choice_request request = {0};
+  snprintf(request.key, sizeof request.key, "\"k2-%zu\"", hidden->functions.count);
+  for (size_t i = 0, node = 0; i < CALLS && !trial->failure[0]; i++) {
+    const struct operation *operation = make_call(trial, node, &request, hidden, &(bool){false});
+    if (operation && should_hide(hidden, operation)) {
+      hidden->positions[hidden->functions.count] = trial->history->count - 1;
+      words_add(&hidden->functions, "%s", operation->arguments->function.data);
+      read_at(trial, node, request, NULL);
+      return true;
+    }
+    if (!operation || !operation_observes_state(operation))
+      node = (node + 1) % trial->nodes;
+  }
+  return false;
 }
 
 static struct consistency level_of(const struct system_description *system) {
@@ -157,27 +198,51 @@ static struct consistency level_of(const struct system_description *system) {
   return fits ? level : (struct consistency){model_own_level(model_traits(text_of(system->model)))};
 }
 
-static void judge(struct trial *trial) {
+/* Prints the verdict on a history, and returns true if it is valid. */
+static bool judge(struct trial *trial, const struct history *history, const char *subject) {
   const struct system_description *system = trial->settings.system;
   const struct model_command model = model_command_of(system);
-  struct history *history = trial->history;
   char total[24];
   snprintf(total, sizeof total, "%" PRId64, system->bank_total);
-  history->model = history_text(history, system->model, strlen(system->model));
-  history->conventions = (struct conventions){.consistency = level_of(system), .is_of_run = true};
   const struct check_options options = {
       .minimise = true, .initial = model_traits(history->model)->kind == OBJECT_BANK ? total : NULL};
   struct check_result result = {0};
   struct error error;
-  if (model_process_check(&model, history, &options, &result, &error) != 0) {
+  const bool is_checked = model_process_check(&model, history, &options, &result, &error) == 0;
+  const bool is_valid = is_checked && result.verdict == VERDICT_VALID;
+  if (!is_checked) {
     snprintf(trial->failure, sizeof trial->failure, "%s", error.message);
-  } else if (result.verdict == VERDICT_VALID) {
-    printf("right  --  the model %s allows all %zu calls\n", system->model, history->count);
+  } else if (is_valid) {
+    printf("right  --  the model %s allows %s\n", system->model, subject);
   } else {
-    printf("WRONG  --  %s\n", result.explanation);
+    printf("WRONG  --  the model %s does not allow %s: %s\n", system->model, subject, result.explanation);
     trial->wrong++;
   }
   check_result_free(&result);
+  return is_valid;
+}
+
+static void judge_all(struct trial *trial, const struct hidden_writes *hidden) {
+  const struct system_description *system = trial->settings.system;
+  const struct model_command model = model_command_of(system);
+  struct history *history = trial->history;
+  history->model = history_text(history, system->model, strlen(system->model));
+  history->conventions = (struct conventions){.consistency = level_of(system), .is_of_run = true};
+  if (!judge(trial, history, "all calls") || !model.command)
+    return;
+  bool *keep = memset(xmalloc(history->count), true, history->count),
+       *weaken = xcalloc(history->count, sizeof *weaken);
+  for (size_t i = 0; i < hidden->functions.count; i++)
+    weaken[hidden->positions[i]] = true;
+  struct history *weakened = history_subset(history, keep, weaken);
+  judge(trial, weakened, "them when a write of each function has the type info");
+  if (model_is_lenient(&model, history)) {
+    printf("WRONG  --  " LENIENT_MODEL_ADVICE "\n");
+    trial->wrong++;
+  }
+  history_free(weakened);
+  free(keep);
+  free(weaken);
 }
 
 void try_chosen(struct trial *trial) {
@@ -196,8 +261,12 @@ void try_chosen(struct trial *trial) {
   take_turns(trial, &request, &printed);
   if (model_stores_data(model_traits(text_of(system->model))))
     read_everywhere(trial, &request, &printed);
+  struct hidden_writes hidden = {0};
+  while (model.command && hidden.functions.count < HIDDEN_MAX && hide_one_write(trial, &hidden))
+    continue;
   if (!trial->failure[0])
-    judge(trial);
+    judge_all(trial, &hidden);
+  words_free(&hidden.functions);
   words_free(&printed);
 }
 

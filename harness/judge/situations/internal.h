@@ -40,7 +40,7 @@ situation_counter count_operations, count_writes, count_exposed_writes, count_ch
     count_final_read, count_file_data;
 
 /* chosen.c */
-situation_counter count_chosen_calls, count_declared_errors, count_read_keys;
+situation_counter count_chosen_calls, count_declared_errors, count_read_keys, count_strict_model;
 
 /* faults.c */
 situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,

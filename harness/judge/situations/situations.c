@@ -57,6 +57,7 @@ static const struct situation {
     {"final-read", "items that the final read covered", count_final_read,
      .count_recorded = count_recorded_final_read},
     {"read-keys", "written keys for which the client chose a final read", count_read_keys, CHOSEN | DATA},
+    {"strict-model", "whether the model rejects the reads without the writes", count_strict_model, CHOSEN},
     {"file-data", "files that were read back", count_file_data, FILE_DATA},
     {"old-read", "reads after an upgrade of data from before it", count_old_reads, FAULTS | DATA},
     {"mixed-write", "mixes of builds under which a write succeeded, out of all", count_mixed_writes, FAULTS},

@@ -59,6 +59,8 @@ bool judge_client_exits(const struct run_evidence *evidence, struct judgement *j
     entry_say(
         entry,
         "The response is lost, and may have been wrong: let the client pass it on, or answer \"info\".");
+    if (model_is_chosen(evidence->settings->cluster.system->model))
+      entry_say(entry, "It may also have died while it chose a call.");
     entry_say(entry, "See %s/logs/%s.log.", evidence->run, document_string(exit, "client", "?"));
     break;
   }

@@ -79,6 +79,10 @@ static void add_other_classes(const struct survey *survey, struct judgement *jud
                   anomaly_title(kind->anomaly ?: "violation without a class", kind->phenomenon).text,
                   quantity_of(kind->count, "key").text);
   }
+  if (survey->undecided > 0)
+    add_doubt(judgement, "exhausted budget",
+              "The checker ran out of time or memory for %s, which may have other classes of violation.",
+              quantity_of(survey->undecided, "key").text);
 }
 
 bool judge_history(const struct run_evidence *evidence, struct judgement *judgement) {

@@ -25,6 +25,7 @@ struct run_evidence {
   const struct strength *strength;
   const struct traffic *traffic;
   const struct check_result *check; /* NULL if the history was not checked */
+  bool has_lenient_model;           /* see lenient_model.h */
   json_t *availability;             /* from bounds_check(); NULL with --availability off */
   /* Each of the next three fields is NULL if it was not determined. */
   json_t *crashes, *log_errors; /* from crashes.h and harness/store/logs/errors.h */
@@ -33,11 +34,11 @@ struct run_evidence {
   const char *error; /* error during the analysis; NULL if none */
   json_t *result;    /* the members of result.json, while verdict_result() applies the checks */
   /* The rest is set only for a run that is judged again. */
-  const char *damage; /* a file that is missing or truncated; NULL if none */
-  int64_t responses;  /* the number of ok and fail that its history had; 0 if unknown */
-  unsigned
-      unrepeatable; /* bit set of the checks whose evidence is not stored; `recorded` stands in for them */
-  json_t *recorded; /* the result of its earlier analysis; NULL if none */
+  const char *damage;    /* a file that is missing or truncated; NULL if none */
+  int64_t responses;     /* the number of ok and fail that its history had; 0 if unknown */
+  unsigned unrepeatable; /* bit set of the checks whose evidence is not stored; their results come from
+                            `recorded` */
+  json_t *recorded;      /* the result of its earlier analysis; NULL if none */
 };
 
 static inline bool evidence_supports(const struct run_evidence *evidence, enum check check) {

@@ -478,6 +478,10 @@ static void on_follower_line(struct child *child, const char *text) {
     runner_note(child->context, json_incref(event));
     if (document_is(event, "event", "violation"))
       handle_violation(child->context, event);
+    if (document_is(event, "event", "model-failed"))
+      live_print(&((struct runner *)child->context)->live,
+                 "warning: the check during the run has stopped: %s",
+                 shown(document_string(event, "message", "")));
   }
   json_decref(event);
 }

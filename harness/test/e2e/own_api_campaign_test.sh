@@ -18,6 +18,9 @@ expect 0 '' run --workload unique-ids --settle 1ms
 expect 0 Linearizable run --workload register
 expect 0 'if reads may be' run --consistency stale:100ms
 MODEL_BUG=crashes expect 3 "KeyError: 'planted'" run --online
+expect 0 Linearizable "$assay" judge latest
+BUG=misspells expect 2 'failed with "Not Found", which is not checked' run
+BUG=reads-for-ever expect 3 'over 1000 steps' run
 
 # A known class does not hide another.
 search() { "$assay" run --system ./api --workload custom --for 12s --clients 4 --client-processes 1 --rate 600 --floor 10; }
@@ -34,6 +37,11 @@ failed=$(realpath store/latest)
 jq -e '.seconds < 50' "$failed/result.json" >/dev/null || fail "--stop-at-first did not end the load"
 expect 0 '' "$assay" pack "$failed" --output "$scratch/pack.tar.zst"
 expect 1 'the same violation' "$assay" replay "$failed" --tries 1
+cp -r notes careless
+sed -i 's/^    if error:$/    if error or call["type"] == "info":/' careless/model.py
+expect 1 'WRONG .*has the type info' "$assay" system try ./careless
+sed -i 's/"ok": False/"ok": True, "state": request["state"]/' careless/model.py
+expect 1 'WRONG .*a loss would not show' "$assay" system try ./careless
 sed -i 's/state"\], request)/state"], request); request["state"].clear()/' notes/model.py
 expect 1 'WRONG .*impossible|WRONG .*cannot be linearized' "$assay" system try ./notes
 expect_nothing_left "after the runs"

@@ -11,9 +11,10 @@ run() {
 }
 result() { jq -e "$1" store/latest/result.json >/dev/null || fail "the result is not $1: $(jq -c . store/latest/result.json)"; }
 
-expect 0 'the model checked the final read of' run --strict --availability require --require call:Get,call:txn,error:not-found
+OFFSET=7 expect 0 'the model checked the final read of' run --strict --availability require --require call:Get,call:txn,error:not-found
 result '.final_read.items > 2 and .final_read.unread == 0'
-expect 0 Linearizable "$assay" judge latest
+expect 0 Linearizable "$assay" judge latest # The model needs the run's OFFSET.
+MODEL_BUG=lenient expect 2 'without any write, so a loss would not show' "$assay" judge latest
 
 # Only the final read of a cold key at one node shows the loss, and the other violation does not hide it.
 BUG=loses,alters expect 1 'The model rejects it.*: it holds <[0-9]+>' run

@@ -19,6 +19,8 @@ def choose(question):
         return {"f": "generate", "value": question["key"]}
     if is_final and BUG == "dies-at-final" and question["step"] > 0:
         raise KeyError("planted")
+    if is_final and BUG == "reads-for-ever":
+        return {"f": "Get", "value": "absent", "more": True}
     if is_final:
         step = len(ids) if BUG == "reads-nothing" else question["step"]
         return {"f": "Get", "value": ids[step], "more": True} if step < len(ids) else {"f": None}
@@ -58,7 +60,7 @@ def perform(f, key, value):
         return {"type": "fail", "error": "internal"}
     if f == "txn":
         name = uuid.uuid4().hex
-        append(name, value)
+        append(name, value + int(os.environ.get("OFFSET", 0)))
         return {"type": "ok", "value": name}
     found = last_line(value)
     # Each of these defects is on its own keys. The first shows only in the final read at one node.
@@ -66,7 +68,7 @@ def perform(f, key, value):
         found = None
     if "alters" in BUG and found and key.endswith("-0-0-0"):
         found += 1
-    return {"type": "ok", "value": found} if found else {"type": "fail", "error": "not-found"}
+    return {"type": "ok", "value": found} if found else {"type": "fail", "error": "Not Found" if BUG == "misspells" else "not-found"}
 
 
 for line in sys.stdin:

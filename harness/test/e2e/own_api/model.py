@@ -13,8 +13,8 @@ for line in sys.stdin:
     if BUG == "crashes":
         raise KeyError("planted")
     if call["f"] == "txn" and call["type"] == "ok":
-        state[call["result"]] = call["value"]
+        state[call["result"]] = call["value"] + int(os.environ.get("OFFSET", 0))
     answer = {"ok": True, "state": state}
-    if call["f"] == "Get" and state.get(call["value"]) != call["result"]:
+    if BUG != "lenient" and call["f"] == "Get" and state.get(call["value"]) != call["result"]:
         answer = {"ok": False, "class": "wrong value" if call["result"] else "lost object", "why": "it holds <%s>" % state.get(call["value"])}
     print("hello" if BUG == "chats" else json.dumps(answer, sort_keys=True), flush=True)
