@@ -10,7 +10,6 @@
 #include "workloads/adapter.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -19,10 +18,10 @@
 #include <sys/param.h>
 
 #include "base/secrets/secrets.h"
-#include "histories/jscan.h"
 #include "histories/transaction.h"
 #include "histories/values/log_call.h"
 #include "workloads/child.h"
+#include "workloads/response.h"
 
 #define TICK_MS 20
 /* Minimum interval between restarts, because a client that cannot connect exits at once. */
@@ -186,42 +185,6 @@ static void note_first_answer(struct adapter_program *program) {
   program->extra_timeouts = 0;
 }
 
-struct parsed_response {
-  struct jscan_string type;
-  struct text value, error, node; /* JSON text; absent if the member is missing or null. */
-  struct text paged, fatal;       /* Likewise. They count only from a built-in storage client. */
-  int64_t client;                 /* -1 if the member is missing. */
-};
-
-/* Parses a response line. Returns false if it is not a JSON object. */
-static bool read_answer(const char *line, struct parsed_response *response) {
-  struct jscan json = jscan_make(line, strlen(line));
-  struct jscan_string member;
-  *response = (struct parsed_response){.client = -1};
-  jscan_begin_object(&json);
-  while (jscan_next_member(&json, &member)) {
-    struct text *text = NULL;
-    if (jscan_string_is(&member, "value"))
-      text = &response->value;
-    else if (jscan_string_is(&member, "error"))
-      text = &response->error;
-    else if (jscan_string_is(&member, "node"))
-      text = &response->node;
-    else if (jscan_string_is(&member, "paged"))
-      text = &response->paged;
-    else if (jscan_string_is(&member, "fatal"))
-      text = &response->fatal;
-    const char first = jscan_peek(&json);
-    if (jscan_string_is(&member, "type") && first == '"')
-      jscan_take_string(&json, &response->type);
-    else if (jscan_string_is(&member, "client") && first >= '0' && first <= '9')
-      jscan_signed(&json, &response->client);
-    else if (!jscan_null(&json))
-      jscan_skip(&json, text);
-  }
-  return jscan_end(&json);
-}
-
 /* Returns the number of the node with this name or address, which is given as JSON, or 0. */
 static uint64_t find_node(const struct adapter *adapter, struct text json) {
   if (!json.data)
@@ -234,19 +197,6 @@ static uint64_t find_node(const struct adapter *adapter, struct text json) {
       return i + 1;
   }
   return 0;
-}
-
-/* Returns true for a JSON string such as "n4" or "host:7000". A node that has joined is not in NODES. */
-static bool may_name_node(struct text json) {
-  if (json.data[0] != '"')
-    return false;
-  struct text start = without_quotes(json);
-  const size_t size = start.size;
-  while (start.size > 0 && isdigit((unsigned char)start.data[start.size - 1]))
-    start.size--;
-  if (start.size == size || start.size == 0)
-    return false;
-  return text_equal(start, text_of("n")) || start.data[start.size - 1] == ':';
 }
 
 /* Returns NULL if the value of an ok repeats the steps of the call, and otherwise a description. */
@@ -308,7 +258,7 @@ static const char *take_answer(struct adapter_program *program, const struct par
     return function_answers(call->log_function) ? LOG_ENTRIES_FORM " from 0"
                                                 : LOG_OFFSET_FORM " and not negative";
   call->named_node = find_node(program->adapter, response->node);
-  if (response->node.data && call->named_node == 0 && !may_name_node(response->node))
+  if (response->node.data && call->named_node == 0 && !response_may_name_node(response->node))
     return "\"node\" must be a name such as \"n1\", or an entry of NODES; rename a member that means something else";
   if (!program->answered)
     note_first_answer(program);
@@ -346,12 +296,6 @@ static void take_builtin_members(const struct adapter_options *options,
     options->fatal(options->context, without_quotes(response->fatal));
 }
 
-/* An error without blanks or signs may be a code of the model, such as "mismatch". */
-static void mask_error(struct text error) {
-  if (error.data && error.data[0] == '"' && strspn(error.data, "\"abcdefghijklmnopqrstuvwxyz-") < error.size)
-    mask_text((char *)error.data + 1, error.size - 2, MASK_LOG);
-}
-
 static void on_line(struct child *child, const char *given) {
   struct adapter_program *program = child->context;
   struct adapter *adapter = program->adapter;
@@ -362,10 +306,7 @@ static void on_line(struct child *child, const char *given) {
   bytes_clear(&adapter->line);
   bytes_append(&adapter->line, given, strlen(given) + 1);
   char *line = (char *)adapter->line.data;
-  mask_text(line, strlen(line), MASK_RESPONSE);
-  const bool is_object = read_answer(line, &response);
-  if (is_object)
-    mask_error(response.error);
+  const bool is_object = response_parse(line, &response);
   /* The program does not count as having answered, because it may connect only for its first call, and needs
    * the extra time then. */
   struct adapter_call *question = is_object ? find_call(program, &response) : NULL;

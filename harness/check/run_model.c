@@ -52,9 +52,9 @@ static char *with_variables(const json_t *test, const char *command) {
     if (!json_is_string(value) || document_lists(json_object_get(test, MASKED_VARIABLES), name))
       continue;
     bytes_append_format(&script, "export ");
-    bytes_append_shell_word(&script, name);
+    bytes_append_quoted(&script, name);
     bytes_append_u8(&script, '=');
-    bytes_append_shell_word(&script, json_string_value(value));
+    bytes_append_quoted(&script, json_string_value(value));
     bytes_append_format(&script, "; ");
   }
   bytes_append_format(&script, "%s", command);

@@ -4,9 +4,8 @@
 
 #include "workloads/final/final_read.h"
 
-#define REST_MS                                                                                              \
-  5 /* Without a rate, a client that has nothing to call would otherwise keep two processors busy. */
-
+/* Without a rate, a client that has nothing to call would otherwise keep two processors busy. */
+#define REST_MS 5
 #define LOST_QUESTIONS_MAX 3
 
 static void on_rested(uv_timer_t *timer) {

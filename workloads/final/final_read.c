@@ -50,8 +50,8 @@ struct node_progress {
   int64_t *offsets; /* For logs: how far each item has been read. */
   size_t next_item; /* Next item to consider; wraps around. */
   size_t left;      /* Number of items not yet considered in this round. */
-  size_t
-      answered_item; /* The last item that it answered, or else one for which its client has chosen a call. */
+  /* The last item that it answered, or else one for which its client has chosen a call. */
+  size_t answered_item;
   unsigned misses, empty_rounds;
   bool serves;     /* The node has answered at least one item. */
   bool was_called; /* It has got a call. A client that chooses its calls may have none for any item. */
