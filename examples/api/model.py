@@ -1,6 +1,7 @@
 """The model of one folder: says whether one call is possible in one state.
 
-The state is a list of notes. After a call of unknown outcome, the id or the version that the server chose is None until a read shows it.
+The state is a list of notes. After a call of unknown outcome, the id or the version that the server chose is None
+until a read shows it.
 """
 
 import json
@@ -44,8 +45,10 @@ def step(notes: list[Note], call: dict[str, Any]) -> None:
     f, value = call["f"], call["value"] or {}
     note = next((note for note in notes if note["id"] and note["id"] == value.get("id")), None)
     error = error_of(f, value, note)
-    if error != call.get("error"):
-        raise Rejected(f"missed {error}" if error else "wrong refusal", f"the call must {f'fail with {error}' if error else 'succeed'}")
+    if error and error != call.get("error"):
+        raise Rejected(f"missed {error}", f"the call must fail with {error}")
+    if not error and call["type"] == "fail":
+        raise Rejected("wrong refusal", "the call must succeed")
     if error:
         return
     is_known = call["type"] == "ok"  # A call of unknown outcome has no result.

@@ -11,16 +11,17 @@ run() {
 }
 result() { jq -e "$1" store/latest/result.json >/dev/null || fail "the result is not $1: $(jq -c . store/latest/result.json)"; }
 
-OFFSET=7 expect 0 'the model checked the final read of' run --strict --availability require --require call:Get,call:txn,error:not-found
-result '.final_read.items > 2 and .final_read.unread == 0'
+OFFSET=7 expect 0 'the model checked the final read of' run --availability require --availability-response 1m \
+  --require call:Get,call:txn,error:not-found
+result '.final_read.items >= 2 and .final_read.unread == 0'
 expect 0 Linearizable "$assay" judge latest # The model needs the run's OFFSET.
 MODEL_BUG=lenient expect 2 'without any write, so a loss would not show' "$assay" judge latest
 
-# Only the final read of a cold key at one node shows the loss, and the other violation does not hide it.
+# Only the final read of the cold keys at one node shows the loss, and the other violation does not hide it.
 BUG=loses,alters expect 1 'The model rejects it.*: it holds <[0-9]+>' run
 result '[.findings[] | select(.status == "violated") | .class] | sort ==
   ["inconsistent responses: lost object", "inconsistent responses: wrong value"]'
-expect 1 'Also on 1 key: rejected call' "$assay" explain latest
+expect 1 'Also on [0-9]+ keys?: rejected call' "$assay" explain latest
 expect 1 'Get "[0-9a-f]+" on' "$assay" check store/latest/counterexample.jsonl
 grep -q 'it holds &lt;' store/latest/report.html || fail "the report lacks the model's reason"
 

@@ -64,11 +64,13 @@ def perform(f, key, value):
         return {"type": "ok", "value": name}
     found = last_line(value)
     # Each of these defects is on its own keys. The first shows only in the final read at one node.
-    if "loses" in BUG and is_final and os.environ["NAME"] == "n2" and key.endswith("-999-0-1"):
+    if "loses" in BUG and is_final and os.environ["NAME"] == "n2" and "-999-" in key:
         found = None
     if "alters" in BUG and found and key.endswith("-0-0-0"):
         found += 1
-    return {"type": "ok", "value": found} if found else {"type": "fail", "error": "Not Found" if BUG == "misspells" else "not-found"}
+    if not found:
+        return {"type": "fail", "error": "Not Found" if BUG == "misspells" else "not-found"}
+    return {"type": "ok", "value": found}
 
 
 for line in sys.stdin:

@@ -16,5 +16,6 @@ for line in sys.stdin:
         state[call["result"]] = call["value"] + int(os.environ.get("OFFSET", 0))
     answer = {"ok": True, "state": state}
     if BUG != "lenient" and call["f"] == "Get" and state.get(call["value"]) != call["result"]:
-        answer = {"ok": False, "class": "wrong value" if call["result"] else "lost object", "why": "it holds <%s>" % state.get(call["value"])}
+        name = "wrong value" if call["result"] else "lost object"
+        answer = {"ok": False, "class": name, "why": "it holds <%s>" % state.get(call["value"])}
     print("hello" if BUG == "chats" else json.dumps(answer, sort_keys=True), flush=True)
