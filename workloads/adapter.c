@@ -22,6 +22,7 @@
 #include "histories/values/log_call.h"
 #include "workloads/child.h"
 #include "workloads/response.h"
+#include "workloads/workloads.h"
 
 #define TICK_MS 20
 /* Minimum interval between restarts, because a client that cannot connect exits at once. */
@@ -598,8 +599,7 @@ void adapter_submit(struct adapter *adapter, size_t client, const struct request
     write_operation(&call->line, request);
   else
     write_call(&call->line, &request->args);
-  if (family_of(adapter->model)->has_steps &&
-      text_equal(request->args.function, text_of(TRANSACTION_FUNCTION)))
+  if (workload_is_transaction(&request->args))
     call->steps = request->args.value;
   if (family_of(adapter->model)->has_offsets && model_function(adapter->model, request->args.function) >= 0)
     call->log_function = request->args.function;

@@ -81,7 +81,7 @@ const struct flag_example sim_examples[] = {
 const struct flag_example system_new_examples[] = {
     {"assay system new my-db", "a store of registers"},
     {"assay system new my-db --model list-append", "a database with transactions"},
-    {"assay system new my-api --model custom", "a service with an API of its own"},
+    {"assay system new my-api --model custom", "a service with its own API"},
     {"assay system new my-db --compose compose.yaml", "the cluster of a Compose file"},
     {0},
 };

@@ -24,8 +24,11 @@ static int await_reader(const char *path, pid_t reader) {
 }
 
 static int run_analysis(const char *run) {
-  const struct settings settings = {
-      .name = "t", .workload = "mixed", .nemesis = "none", .time_budget_ns = NS_PER_S};
+  const struct settings settings = {.name = "t",
+                                    .workload = "mixed",
+                                    .nemesis = "none",
+                                    .time_budget_ns = NS_PER_S,
+                                    .cluster.system = system_own()};
   const struct runner_outcome outcome = {.ending = RUNNER_FINISHED};
   const struct run_evidence recorded = {
       .settings = &settings, .run = run, .command = "assay run", .outcome = &outcome};

@@ -178,7 +178,9 @@ static void assert_prints(const char *lines, const char *expected) {
     char cut[200];
     memset(cut, 'x', sizeof cut);
     operation_print(&history->operations[0], cut, size);
-    cr_assert(strlen(cut) < size && strncmp(cut, expected, strlen(cut)) == 0);
+    const size_t mark = strlen(expected) >= size && size > strlen("…") ? strlen("…") : 0;
+    cr_assert(strlen(cut) < size && strncmp(cut, expected, strlen(cut) - mark) == 0);
+    cr_assert_str_eq(cut + strlen(cut) - mark, mark > 0 ? "…" : "");
   }
   history_free(history);
 }

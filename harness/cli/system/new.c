@@ -110,8 +110,8 @@ static int make_system(void *context, struct error *error) {
   const struct system_template *chosen = template_of(new->model);
   if (!chosen)
     return error_set(error, ERR_BAD_INPUT,
-                     "--model %.60s has no template; use " PROGRAM_MODEL_NAME
-                     " for an API of your own, or one of %s",
+                     "--model %.60s has no template; use one of %s, or " PROGRAM_MODEL_NAME
+                     " for an API of your own",
                      shown(new->model), model_names(true).text);
   if (new->services.count > 0 && !new->compose)
     return error_set(error, ERR_BAD_INPUT, "--services selects from a Compose file: add --compose FILE");
@@ -142,9 +142,8 @@ static int make_system(void *context, struct error *error) {
 
 int new_system_command(int argc, char **argv) {
   struct new_system new = {.model = DEFAULT_MODEL};
-  char help[sizeof(struct model_names) + 80];
-  snprintf(help, sizeof help,
-           "data model: %s, or " PROGRAM_MODEL_NAME " for an API of your own (default " DEFAULT_MODEL ")",
+  char help[sizeof(struct model_names) + 48];
+  snprintf(help, sizeof help, "data model: %s, " PROGRAM_MODEL_NAME " (default " DEFAULT_MODEL ")",
            model_names(true).text);
   const struct flag flags[] = {
       {"model", FLAG_STRING, &new.model, "MODEL", help, 0, 0},

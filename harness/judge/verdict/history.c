@@ -185,8 +185,10 @@ bool judge_warnings(const struct run_evidence *evidence, struct judgement *judge
   if (!check || check->verdict != VERDICT_VALID ||
       !(consistency_is_invariant(level) || consistency_is_of_transactions(level)))
     return false;
+  /* No situation shows that a bank acknowledges transfers and never makes them. */
+  const bool keeps_gaps = model_is_chosen(evidence->settings->cluster.system->model);
   for (size_t i = 0; i < check->warnings.count; i++)
     add_caveat(judgement, log_words_of(check->warnings.all[i]).text, "%s.", check->warnings.all[i])->warning =
-        warning_kind_of(warning_gap_if(false, check->warnings.codes[i]));
+        warning_kind_of(warning_gap_if(keeps_gaps, check->warnings.codes[i]));
   return false;
 }

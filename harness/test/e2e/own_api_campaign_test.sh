@@ -16,6 +16,8 @@ BUG=never-pops expect 0 Linearizable run --allow call:pop
 expect 2 'call:drop is required' run --require call:drop
 expect 0 '' run --workload unique-ids --settle 1ms
 expect 0 Linearizable run --workload register
+expect 2 'no transfer was observed' run --workload bank --settle 1ms
+BUG=lacks-money expect 1 'total of 9 instead of 10' run --workload bank --settle 1ms --stop-at-first
 expect 0 'if reads may be' run --consistency stale:100ms
 MODEL_BUG=crashes expect 3 "KeyError: 'planted'" run --online
 expect 0 Linearizable "$assay" judge latest

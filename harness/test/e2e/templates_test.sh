@@ -11,11 +11,11 @@ expect 64 'use one of fs, register' "$assay" system new bank --model bank
 [ ! -e bank ] || fail "a refused model left a folder"
 
 models=$("$assay" system new --help | tr -s '\n ,' ' ' | sed -E 's/.*data model: (.*) .default register.*/\1/')
-[[ $models == fs*counter*rw-register*log ]] || fail "the models are not listed: $models"
+[[ $models == fs*counter*rw-register*log*custom ]] || fail "the models are not listed: $models"
 briefly=(--clients 3 --rate 300 --floor 10 --store "$store")
 for model in $models; do
   expect 0 '' "$assay" system new "$model" --model "$model"
-  expect 0 '^right +n1 ' "$assay" system try "./$model"
+  expect 0 '^right +(n1 |-- +the model custom)' "$assay" system try "./$model"
   expect 0 '' "$assay" run --system "./$model" --nemesis none --time 2s --final 0s "${briefly[@]}"
 done
 

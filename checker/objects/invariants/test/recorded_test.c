@@ -156,7 +156,7 @@ Test(recorded, banks) {
       {NULL, TRANSFER, "vacuous", "no read succeeded", "100"},
       {NULL, TRANSFER READ(1, "{0 0.5}"), "refused", "index 2: the \"value\" that a read of a bank"},
       {NULL, TRANSFER READ(1, "{0 5}"), "refused", "initial value of a bank", "\"five\""},
-      {"bank", READ(1, "{0 5}"), "refused", "balances and totals", .level = CONSISTENCY_LINEARIZABLE},
+      {"bank", READ(1, "{0 5}"), "refused", "balances or totals", .level = CONSISTENCY_LINEARIZABLE},
   };
   expect_cases(cases, ARRAY_SIZE(cases));
 }

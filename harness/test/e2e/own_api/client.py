@@ -17,6 +17,9 @@ def choose(question):
         return {"function": "txn"}
     if MODEL == "unique-ids":
         return {"f": "generate", "value": question["key"]}
+    if MODEL == "bank":
+        reads = is_final or question["seed"] % 2
+        return {"f": "read"} if reads else {"f": "transfer", "value": {"from": 0, "to": 1, "amount": 1}}
     if is_final and BUG == "dies-at-final" and question["step"] > 0:
         raise KeyError("planted")
     if is_final and BUG == "reads-for-ever":
@@ -51,6 +54,8 @@ def last_line(name):
 def perform(f, key, value):
     if f == "generate":
         return {"type": "ok", "value": append(value if BUG == "ids-by-key" else "ids", 0)}
+    if MODEL == "bank":  # It makes no transfer.
+        return {"type": "ok", "value": [5, 4 if BUG == "lacks-money" else 5] if f == "read" else None}
     if f == "write":
         append(key, value)
         return {"type": "ok"}
