@@ -63,7 +63,7 @@ def step(notes: list[Note], call: dict[str, Any]) -> None:
         reveal(note, result)
     elif is_known:
         reveal_all(notes, result)
-    notes.sort(key=lambda note: note["text"])  # Equal states must have equal texts.
+    notes.sort(key=lambda note: str(note["text"]))  # Equal states must have equal texts.
 
 
 print(json.dumps({"initial": [], "reveals": ["get", "list"], "errors": ["not-found", "conflict"]}), flush=True)
