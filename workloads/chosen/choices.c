@@ -114,7 +114,7 @@ static const char *check_form(const struct choice_request *request, const struct
     return "this model needs a client that chooses its calls: answer with one, such as {\"f\":\"read\",\"value\":1}";
   if (!found[FUNCTION].data)
     return "\"f\" is missing; give the function to call, or null for none";
-  if (found[KEY].data && !canonical_equal(found[KEY], text_of(request->key)))
+  if (found[KEY].data && !canonical_equal(found[KEY], text_make(request->key, strlen(request->key))))
     return "a call belongs to the \"key\" of the question; put other names into \"value\"";
   if (!spells_null(found[MORE]) && !spells_flag(found[MORE]))
     return "\"more\" must be true or false";
@@ -171,10 +171,11 @@ static const char *take_choice(struct choices *choices, const struct choice_requ
   if (problem)
     return problem;
   choice->has_more = text_equal(found[MORE], text_of("true"));
-  choice->call = (struct arguments){.kind = OPERATION_CALL,
-                                    .function = text_of(choice->function),
-                                    .key = text_of(choices->model->is_one_object ? NULL : request->key),
-                                    .value = spells_null(found[VALUE]) ? text_of(NULL) : found[VALUE]};
+  choice->call = (struct arguments){
+      .kind = OPERATION_CALL,
+      .function = text_of(choice->function),
+      .key = choices->model->is_one_object ? text_of(NULL) : text_make(request->key, strlen(request->key)),
+      .value = spells_null(found[VALUE]) ? text_of(NULL) : found[VALUE]};
   if (!choices->model->functions)
     choice->call.role = declaration_role(choices->options.declaration, choice->function);
   const struct used_key *key = find_key(choices, request);

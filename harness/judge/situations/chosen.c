@@ -91,6 +91,7 @@ static struct error_list count_errors(const struct history *history) {
       list.items[list.count++] = (struct error_count){error, at->answer->code == ANSWER_DECLARED};
       slot->position = list.count;
     }
+    assert(list.items && slot->position <= list.count);
     list.items[slot->position - 1].count++;
   }
   hash_table_free(&slots, sizeof(struct error_slot));
@@ -127,6 +128,7 @@ static const struct error_count *find_misspelling(const struct error_list *list,
 }
 
 static void add_error(struct census *census, const struct error_list *list, struct text declared) {
+  assert(declared.data);
   const struct excerpt name = excerpt_of(*declared.data == '"' ? without_quotes(declared) : declared);
   int64_t count = 0;
   for (const struct error_count *at = list->items; at < list->items + list->count; at++)
