@@ -387,5 +387,7 @@ struct excerpt {
   char text[64];
 };
 struct excerpt excerpt_of(struct text text); /* An absent text gives "null" */
+/* Writes an excerpt of another size, including the NUL. */
+void excerpt_copy(struct text text, char *out, size_t size);
 
 #endif

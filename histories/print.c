@@ -290,13 +290,16 @@ void history_print(const struct history *history, size_t most, const char *more,
     bytes_append_format(out, "  … and %zu more%s\n", history->count - most, more);
 }
 
+void excerpt_copy(struct text text, char *out, size_t size) {
+  struct bytes escaped = {0};
+  bytes_reserve(&escaped, 1);
+  bytes_append_shown(&escaped, text.data, text.size < 2 * size ? text.size : 2 * size);
+  copy_out(&escaped, out, size);
+}
+
 struct excerpt excerpt_of(struct text text) {
   struct excerpt excerpt = {"null"};
-  struct bytes escaped = {0};
-  if (!text.data)
-    return excerpt;
-  bytes_reserve(&escaped, 1);
-  bytes_append_shown(&escaped, text.data, text.size < 2 * sizeof excerpt ? text.size : 2 * sizeof excerpt);
-  copy_out(&escaped, excerpt.text, sizeof excerpt.text);
+  if (text.data)
+    excerpt_copy(text, excerpt.text, sizeof excerpt.text);
   return excerpt;
 }

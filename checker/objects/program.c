@@ -1,7 +1,6 @@
 #include "checker/objects/program.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -56,15 +55,7 @@ struct line_excerpt {
 /* Returns the beginning of a line of the program, for a message. */
 static struct line_excerpt line_excerpt(struct text line) {
   struct line_excerpt excerpt;
-  struct bytes text = {0};
-  const size_t most = sizeof excerpt.text - sizeof "…";
-  bytes_append_shown(&text, line.data, line.size);
-  size_t size = text.size < most ? text.size : most;
-  while (size < text.size && (text.data[size] & 0xC0) == 0x80)
-    size--;
-  snprintf(excerpt.text, sizeof excerpt.text, "%.*s%s", (int)size, size > 0 ? (const char *)text.data : "",
-           size < text.size ? "…" : "");
-  bytes_free(&text);
+  excerpt_copy(line, excerpt.text, sizeof excerpt.text);
   return excerpt;
 }
 

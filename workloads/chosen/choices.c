@@ -13,6 +13,7 @@
 /* The final read of a key may have this many steps, and more for each successful write. */
 #define STEPS_MAX 1000u
 #define STEPS_PER_WRITE 10u
+#define LINE_SHOWN 200
 #define OLD_KEY_EVERY 16
 #define RECENT_KEYS 16u
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./"
@@ -178,10 +179,12 @@ static const char *take_choice(struct choices *choices, const struct choice_requ
       .value = spells_null(found[VALUE]) ? text_of(NULL) : found[VALUE]};
   if (!choices->model->functions)
     choice->call.role = declaration_role(choices->options.declaration, choice->function);
+  if (!request->is_final)
+    return NULL;
   const struct used_key *key = find_key(choices, request);
-  if (request->is_final && request->step >= STEPS_MAX + STEPS_PER_WRITE * (key ? key->count : 0))
+  if (request->step >= STEPS_MAX + STEPS_PER_WRITE * (key ? key->count : 0))
     return "the final read of one key has taken over 1000 steps; end it with an answer without \"more\"";
-  return request->is_final && request->step == 0 ? check_final(choices, choice) : NULL;
+  return request->step == 0 ? check_final(choices, choice) : NULL;
 }
 
 int choices_take(struct choices *choices, const struct choice_request *request, uint64_t node,
@@ -190,13 +193,12 @@ int choices_take(struct choices *choices, const struct choice_request *request, 
   const char *problem = take_choice(choices, request, line, choice);
   if (!problem)
     return 0;
-  char *copy = strndup(line.data, line.size);
-  error_set(error, ERR_BAD_INPUT,
-            "the client of n%" PRIu64 " answered \"" CHOICE_FUNCTION
-            "\" with %.200s, but %s (see docs/reference/client-protocol.md)",
-            node, shown(copy), problem);
-  free(copy);
-  return ERR_BAD_INPUT;
+  char excerpt[LINE_SHOWN + 1];
+  excerpt_copy(line, excerpt, sizeof excerpt);
+  return error_set(error, ERR_BAD_INPUT,
+                   "the client of n%" PRIu64 " answered \"" CHOICE_FUNCTION
+                   "\" with %s, but %s (see docs/reference/client-protocol.md)",
+                   node, excerpt, problem);
 }
 
 /* ---- Results ---- */

@@ -103,8 +103,8 @@ void rotation_apply(const struct rotation *rotation, size_t index, struct settin
   settings->workload = own->name;
   if (rotation_has_models(settings))
     settings->consistency = settings_level_of(settings, own->name);
-  if (model_own_level(model_traits(text_of(own->name))) == settings->consistency.level &&
-      settings->consistency.level != CONSISTENCY_UNSPECIFIED) /* The flag is for the other models. */
+  const enum consistency_level own_level = model_own_level(model_traits(text_of(own->name)));
+  if (own_level && own_level == settings->consistency.level) /* The flag is for the other models. */
     settings->consistency_name = NULL;
   struct flag_list *left_out = &settings->leave_out;
   if (rotation_has_models(settings))

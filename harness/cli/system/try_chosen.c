@@ -2,10 +2,9 @@
  *
  * No result is known in advance. The clients take turns on one key, each node is read, and the model judges
  * that history. With one call at a time, a violation is nearly always a mistake in the client or the model.
-
  *
  * Without faults there is no unknown outcome, which is the hardest part of a model. Some writes therefore end
- their own key, and are judged again without their results. */
+ * their own key, and are judged again without their results. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 
 #include "harness/check/lenient_model.h"
 #include "harness/cli/system/trial.h"
+#include "harness/settings/settings.h"
 
 #define CALLS 60
 #define CALLS_PER_TURN 4
@@ -190,14 +190,6 @@ static bool hide_one_write(struct trial *trial, struct hidden_writes *hidden) {
   return false;
 }
 
-static struct consistency level_of(const struct system_description *system) {
-  struct consistency level = {0};
-  if (system->consistency)
-    consistency_parse("consistency", text_of(system->consistency), &level, NULL);
-  const bool fits = system->consistency && consistency_check_model(level, system->model, NULL) == 0;
-  return fits ? level : (struct consistency){model_own_level(model_traits(text_of(system->model)))};
-}
-
 /* Prints the verdict on a history, and returns true if it is valid. */
 static bool judge(struct trial *trial, const struct history *history, const char *subject) {
   const struct system_description *system = trial->settings.system;
@@ -227,7 +219,9 @@ static void judge_all(struct trial *trial, const struct hidden_writes *hidden) {
   const struct model_command model = model_command_of(system);
   struct history *history = trial->history;
   history->model = history_text(history, system->model, strlen(system->model));
-  history->conventions = (struct conventions){.consistency = level_of(system), .is_of_run = true};
+  history->conventions = (struct conventions){
+      .consistency = settings_level_of(&(struct settings){.cluster = trial->settings}, system->model),
+      .is_of_run = true};
   if (!judge(trial, history, "all calls") || !model.command)
     return;
   bool *keep = memset(xmalloc(history->count), true, history->count),
