@@ -9,7 +9,7 @@ add_library(assay-histories STATIC
   time/clock.c time/event_times.c time/order.c time/sort.c time/spelling.c time/unit.c
   records/detection.c records/interval.c records/records.c records/fastlin.c
   dialect/dialect.c dialect/candidates.c dialect/errors.c dialect/fields.c dialect/census.c dialect/warnings.c
-  meaning/form.c meaning/meaning.c meaning/model.c meaning/receipts.c meaning/results.c)
+  meaning/form.c meaning/meaning.c meaning/model.c meaning/receipts.c meaning/results.c meaning/tokens.c)
 target_link_libraries(assay-histories PUBLIC assay-operations PkgConfig::zlib PkgConfig::libzstd)
 
 foreach(name roundtrip read recorders times quick foreign literal forms envelopes recognise history merge compress)

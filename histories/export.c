@@ -1,5 +1,6 @@
 #include "histories/export.h"
 
+#include "histories/meaning/meaning.h"
 #include "histories/transaction.h"
 
 static void add_flag(struct words *flags, const char *name, struct text value) {
@@ -9,10 +10,21 @@ static void add_flag(struct words *flags, const char *name, struct text value) {
   words_add(flags, "%.*s", (int)value.size, value.data);
 }
 
+static void spell_out_tokens(struct history *history) {
+  if (!history->model.data || model_traits(history->model)->kind != OBJECT_LOCK)
+    return;
+  struct meaning meaning;
+  meaning_settle(history, NULL, (struct text){0}, &meaning, NULL);
+  if (returns_tokens(meaning.results[FUNCTION_ACQUIRE].meaning))
+    history->conventions.returns[FUNCTION_ACQUIRE] = meaning.results[FUNCTION_ACQUIRE].meaning;
+  meaning_free(&meaning);
+}
+
 /* Only its header shows that a history is from a run, in which nothing is guessed. */
 static void spell_out_run(struct history *history) {
   struct conventions *conventions = &history->conventions;
   conventions->empty = conventions->empty.data ? conventions->empty : text_of("null");
+  spell_out_tokens(history);
   for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
     const enum known_function function = function_named(at->arguments->function);
     if (at->outcome == OUTCOME_OK && operation_output(at).data &&

@@ -1,8 +1,8 @@
 target_sources(assay-check PRIVATE
   atoms.c check_calls.c decision.c initial.c initial_guess.c objects.c order.c reduce.c state.c
-  reading/caveats.c reading/unseen.c reading/doubts.c reading/result_doubts.c reading/results.c
+  reading/caveats.c reading/unseen.c reading/doubts.c reading/result_doubts.c reading/results.c reading/tokens.c
   explain/clash.c explain/confirm.c explain/culprit.c explain/explain.c explain/front.c explain/lock.c explain/mutex.c explain/queue.c explain/set.c
-  explain/split.c explain/subset.c explain/text.c explain/value.c explain/values.c explain/version.c explain/window.c
+  explain/split.c explain/subset.c explain/text.c explain/tokens.c explain/value.c explain/values.c explain/version.c explain/window.c
   explain/words.c
   etcd/etcd.c etcd/facts.c naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c
   naming/entries.c posix/cache.c posix/decode.c posix/posix.c posix/trace.c
@@ -28,6 +28,7 @@ assay_test(checker-meaning test/meaning_test.c LINK assay-check)
 assay_test(checker-recognise test/recognise_test.c LINK assay-check)
 assay_test(checker-versioned_register test/versioned_register_test.c LINK assay-check)
 assay_test(checker-numbers test/numbers_test.c test/oracle.c LINK assay-check-bench)
+assay_test(checker-tokens test/tokens_test.c test/oracle.c LINK assay-check-bench)
 assay_test(checker-consistency test/consistency_test.c test/oracle.c LINK assay-check-bench assay-check-oracle)
 assay_test(checker-s3 test/s3_test.c test/oracle.c LINK assay-check-bench)
 assay_test(checker-posix test/posix_test.c test/oracle.c LINK assay-check-bench)

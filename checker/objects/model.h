@@ -43,6 +43,7 @@ struct call {
   /* The remaining fields are private to the model and set by its decode() or prepare(). */
   bool watched : 1, leads : 1;
   bool shows_presence : 1; /* An S3 head or list that found an object, but does not say which */
+  bool is_unordered : 1;   /* The token of a lock's call only has to be unique */
   uint32_t slot;
   union {
     int64_t process; /* Set for every call if model_needs_process() */

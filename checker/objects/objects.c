@@ -8,6 +8,7 @@
 #include "checker/checker.h"
 #include "checker/objects/initial.h"
 #include "checker/objects/reading/results.h"
+#include "checker/objects/reading/tokens.h"
 #include "histories/canonical.h"
 
 static const struct object_model *const object_models[OBJECT_MODEL_COUNT] = {
@@ -305,6 +306,7 @@ int objects_make(const struct history *history, const struct object_model *model
     /* The reads are removed only now, because they help to recognise the model and the form. */
     if (history->conventions.consistency.level == CONSISTENCY_WRITES)
       remove_observers(objects, &list);
+    tokens_rank(objects, &list);
     partition_by_key(objects, &list);
     relax_parts(history, objects);
     result = check_parts(history, objects, error);

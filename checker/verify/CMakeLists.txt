@@ -1,5 +1,5 @@
 # The verifier shares no semantics with the checker or the master: see specification.h.
-add_library(assay-verify-core STATIC calls.c etcd.c numbers.c objects.c posix.c precedence.c specification.c transactions.c tree.c verify.c)
+add_library(assay-verify-core STATIC calls.c etcd.c numbers.c objects.c posix.c precedence.c specification.c tokens.c transactions.c tree.c verify.c)
 target_link_libraries(assay-verify-core PUBLIC assay-histories)
 
 add_executable(assay-verify main.c)

@@ -102,6 +102,11 @@ static bool apply(struct verified_call *call, enum returns meaning, bool is_gues
       call->input = call->output;
     return true;
   }
+  if (returns_tokens(meaning)) {
+    if (text_equal(call->output, text_of("false")))
+      call->end = END_REFUSED;
+    return true;
+  }
   if (meaning == RETURNS_PREVIOUS) {
     call->returns = meaning;
     if (verified_call_is(call, "cas") && !canonical_equal(call->output, call->expected))
@@ -171,6 +176,7 @@ static int read_calls(const struct history *history, const struct meaning *meani
     return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   read->model = (enum model_id)(meaning->model - model_table);
   read->keys_in_values = meaning->keys_in_values;
+  read->grants = meaning->results[FUNCTION_ACQUIRE].meaning;
   read->count = history->count;
   read->calls = xmalloc((history->count + 1) * sizeof *read->calls);
   for (size_t i = 0; i < history->count; i++) {
@@ -180,6 +186,9 @@ static int read_calls(const struct history *history, const struct meaning *meani
       return reject(read, operation, fault, error);
     read->calls[i].operation = operation;
     read->calls[i].only_confirms = !meaning->readings[i].is_informative;
+    if (meaning->readings[i].has_token)
+      read->calls[i].token =
+          verified_call_is(&read->calls[i], "acquire") ? read->calls[i].output : read->calls[i].input;
   }
   const size_t unclear = apply_results(meaning, history->conventions.empty, read);
   if (unclear < read->count)

@@ -31,6 +31,7 @@ struct verified_call {
   struct text error;    /* If `end` is END_REFUSED */
   struct text version;  /* The version in the result of a versioned register */
   enum returns returns; /* For a write: what `output` means, if it is to be checked */
+  struct text token;    /* What an acquire returned or a release carries, if that is a token */
   bool only_confirms;   /* For a write: `output` only repeats or confirms the request */
   bool only_reads;      /* True for a cas that returned a previous value other than the expected one */
 };
@@ -38,7 +39,8 @@ struct verified_call {
 struct verified_calls {
   enum model_id model;
   bool keys_in_values;
-  bool has_keys; /* True if any call has a key, in its value or in a separate member */
+  enum returns grants; /* What the results of acquire mean */
+  bool has_keys;       /* True if any call has a key, in its value or in a separate member */
   size_t count;
   struct verified_call *calls; /* One for each operation; the caller frees them, even after an error */
 };

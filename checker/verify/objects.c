@@ -6,6 +6,7 @@
 #include "checker/verify/etcd.h"
 #include "checker/verify/numbers.h"
 #include "checker/verify/posix.h"
+#include "checker/verify/tokens.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
@@ -31,6 +32,7 @@ struct verified_object {
   struct verified_number number;
   struct verified_etcd *etcd;
   struct verified_names names;
+  struct verified_tokens tokens;
   struct text value;           /* The value of a register */
   uint64_t version;            /* The version of a versioned register */
   bool is_there;               /* True if the key exists or the lock is held */
@@ -443,6 +445,16 @@ static bool on_deliveries(struct verified_objects *objects, struct verified_obje
 
 /* ---- Locks ---- */
 
+/* Returns true if the token lets an acquire or a release succeed. A release may be the first call to show the
+ * token of its grant. */
+static bool token_fits(const struct verified_objects *objects, const struct verified_tokens *tokens,
+                       struct text token) {
+  if (!token.data)
+    return true;
+  return tokens->current.data ? verified_tokens_equal(objects->calls->grants, tokens->current, token)
+                              : verified_tokens_allow(tokens, objects->calls->grants, token);
+}
+
 static bool on_lock(struct verified_objects *objects, struct verified_object *object,
                     const struct verified_call *call) {
   const bool acquires = verified_call_is(call, "acquire"), is_mutex = objects->calls->model == MODEL_MUTEX;
@@ -451,6 +463,14 @@ static bool on_lock(struct verified_objects *objects, struct verified_object *ob
     whole_number_of(value_of(objects, call->input), &process);
   const bool possible =
       acquires ? !object->is_there : object->is_there && (is_mutex || object->holder == process);
+  const struct text token = value_of(objects, call->token);
+  struct verified_tokens *tokens = &object->tokens;
+  if (possible && !token_fits(objects, tokens, token))
+    return call->end != END_DONE ||
+           mismatch_because(objects, tokens->current.data ? "it is held with another token"
+                                                          : "an earlier grant rules out that token");
+  if (call->end == END_REFUSED && token.data && !tokens->current.data)
+    return true; /* The unknown token of the grant may be another one. */
   if (call->end == (possible ? END_REFUSED : END_DONE)) {
     if (!object->is_there || is_mutex)
       return mismatch_because(objects, object->is_there ? "it is held" : "it is free");
@@ -460,6 +480,9 @@ static bool on_lock(struct verified_objects *objects, struct verified_object *ob
   if (possible) {
     object->is_there = acquires;
     object->holder = process;
+    tokens->current = acquires ? token : (struct text){0};
+    if (token.data)
+      verified_tokens_use(tokens, token);
   }
   return true;
 }
@@ -572,6 +595,7 @@ void verified_objects_free(struct verified_objects *objects) {
     bytes_free(&object->text);
     hash_table_free(&object->members, sizeof(struct verified_member));
     hash_table_free(&object->accounted, sizeof(struct verified_member));
+    verified_tokens_free(&object->tokens);
     free(object->items);
     free(object->names.all);
     free(object->names.changes);

@@ -6,7 +6,8 @@
 
 const char *const returns_names[RETURNS_KINDS] = {
     [RETURNS_PREVIOUS] = "previous", [RETURNS_CHANGED] = "changed",    [RETURNS_WRITTEN] = "written",
-    [RETURNS_SUCCESS] = "success",   [RETURNS_IGNORED] = NAME_IGNORED,
+    [RETURNS_SUCCESS] = "success",   [RETURNS_IGNORED] = NAME_IGNORED, [RETURNS_TOKEN] = "token",
+    [RETURNS_UNIQUE] = "unique",
 };
 
 enum {
@@ -14,6 +15,7 @@ enum {
   PREVIOUS = ANY_WRITE | 1 << RETURNS_PREVIOUS,
   CHANGED = ANY_WRITE | 1 << RETURNS_CHANGED,
   WRITTEN = ANY_WRITE | 1 << RETURNS_WRITTEN,
+  TOKENS = ANY_WRITE | 1 << RETURNS_TOKEN | 1 << RETURNS_UNIQUE,
 };
 
 const struct function_form function_forms[KNOWN_FUNCTIONS] = {
@@ -34,7 +36,7 @@ const struct function_form function_forms[KNOWN_FUNCTIONS] = {
     [FUNCTION_DRAIN] = {TEXT("drain"), false, RESULT_ITEMS, 0, ""},
     [FUNCTION_PUSH] = {TEXT("push"), true, RESULT_OF_WRITE, WRITTEN, ""},
     [FUNCTION_POP] = {TEXT("pop"), false, RESULT_VALUE, 0, ""},
-    [FUNCTION_ACQUIRE] = {TEXT("acquire"), false, RESULT_OF_WRITE, ANY_WRITE, " lock trylock "},
+    [FUNCTION_ACQUIRE] = {TEXT("acquire"), false, RESULT_OF_WRITE, TOKENS, " lock trylock "},
     [FUNCTION_RELEASE] = {TEXT("release"), false, RESULT_OF_WRITE, ANY_WRITE, " unlock "},
     [FUNCTION_LAPSE] = {TEXT("lapse"), true, RESULT_OF_WRITE, 0, ""},
     [FUNCTION_INCR] = {TEXT("incr"), false, RESULT_OF_WRITE, PREVIOUS | WRITTEN, " inc increment incrby "},

@@ -43,10 +43,16 @@ enum returns {
   RETURNS_WRITTEN,  /* The value that was written, which replaces the argument; for a counter, the total */
   RETURNS_SUCCESS,  /* False if the operation had no effect */
   RETURNS_IGNORED,
+  RETURNS_TOKEN,  /* A fencing token: an integer that grows with each grant of a lock */
+  RETURNS_UNIQUE, /* A token without an order, which no other grant of the lock has */
   RETURNS_KINDS
 };
 
 extern const char *const returns_names[RETURNS_KINDS];
+
+static inline bool returns_tokens(enum returns meaning) {
+  return meaning == RETURNS_TOKEN || meaning == RETURNS_UNIQUE;
+}
 
 enum function_result { RESULT_OF_WRITE, RESULT_VALUE, RESULT_FLAG, RESULT_ITEMS };
 
@@ -101,7 +107,7 @@ struct conventions {
   struct consistency consistency; /* The guarantee to check */
   bool missing_is_null;           /* True if the recorder omits a "value" that is null */
   /* True if `assay run` recorded the history. The client protocol fixes its form, so nothing is guessed, and
-   * the results of writes have no meaning. */
+   * the results of writes have no meaning, except for the tokens of a lock. */
   bool is_of_run;
   /* True if a program recorded the history through the library. It cannot pass flags, so keys and empty
    * results are not doubted, and a write may return a receipt, such as a revision. */

@@ -10,6 +10,8 @@ int settle_model(const struct history *history, struct meaning *meaning, struct 
 int settle_form(const struct history *history, struct meaning *meaning, struct error *error);
 int settle_results(const struct history *history, struct text initial, struct meaning *meaning,
                    struct error *error);
+/* Follows settle_results(), whose guess for acquire it may replace. */
+int settle_tokens(const struct history *history, struct meaning *meaning, struct error *error);
 
 static inline bool is_called(const struct operation *operation, const char *function) {
   return text_equal(operation->arguments->function, text_of(function));

@@ -31,6 +31,8 @@ int meaning_settle(const struct history *history, const struct model_entry *mode
     status = ERR_BAD_INPUT;
   if (settle_results(history, initial, meaning, status == 0 ? error : NULL) != 0)
     status = ERR_BAD_INPUT;
+  if (settle_tokens(history, meaning, status == 0 ? error : NULL) != 0)
+    status = ERR_BAD_INPUT;
   return status;
 }
 

@@ -23,6 +23,8 @@ struct result_reading {
   bool is_informative : 1; /* It does more than repeat or confirm the request */
   bool may_be_initial : 1; /* See receipts_add_result(). */
   uint8_t kind : 3;        /* An enum result_kind */
+  bool has_token : 1;      /* In the result of an acquire, or in the argument of a release with any outcome */
+  bool is_sure_grant : 1;  /* Its token cannot be a way to report a failure, as 0 and -1 can */
 };
 
 struct meaning {
@@ -40,6 +42,9 @@ struct meaning {
 int meaning_settle(const struct history *history, const struct model_entry *model, struct text initial,
                    struct meaning *meaning, struct error *error);
 void meaning_free(struct meaning *meaning);
+
+/* Returns true if a result has the form of a token: a number, or a string other than a word such as "OK". */
+bool spells_token(struct text json);
 
 /* The parts of an operation as JSON. Both values are without the key, and the argument is without the
  * version. */

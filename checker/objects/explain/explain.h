@@ -7,6 +7,7 @@
 #ifndef ASSAY_CHECKER_OBJECTS_EXPLAIN_EXPLAIN_H
 #define ASSAY_CHECKER_OBJECTS_EXPLAIN_EXPLAIN_H
 
+#include "checker/anomaly/anomaly.h"
 #include "checker/checker.h"
 #include "checker/objects/model.h"
 
@@ -28,6 +29,7 @@ struct reason_subject {
   uint32_t value;                  /* Atom of the element, the piece of a string, or the delivered item */
   uint32_t skipped;                /* Atom of the item that was due */
   const struct operation *witness; /* The operation that left a lock in its state, or read a longer string */
+  enum anomaly anomaly;            /* Set if the reason is about the tokens of a lock */
 };
 
 struct reason {
@@ -63,6 +65,7 @@ bool explain_set(struct reason *reason);
 bool explain_queue(struct reason *reason); /* Queues, unordered queues and stacks */
 bool explain_lock(struct reason *reason);
 bool explain_mutex(struct reason *reason);
+bool explain_tokens(struct reason *reason); /* Locks and mutexes */
 
 /* The functions below identify a call by its index in the part. */
 
@@ -94,6 +97,19 @@ bool reason_is(const struct reason *reason, uint32_t call, const char *function)
 /* Returns the process whose hold on the lock a call affects. For a `lapse` call this is the process in its
  * argument, and otherwise the caller. */
 int64_t lock_owner(const struct object_calls *part, uint32_t call);
+
+#define NO_TOKEN 0u
+
+/* Returns the rank of the token that an acquire returned or a release carries, or NO_TOKEN. Ranks start at 1
+ * for each key, and compare as the tokens do. */
+uint32_t lock_token(const struct call *call);
+/* Returns the greatest rank of a token among the calls, or NO_TOKEN. */
+uint32_t lock_last_token(const struct object_calls *part);
+
+/* Returns true if a release may be refused for its token alone while the lock is held through `grant`. */
+static inline bool lock_tokens_may_differ(const struct call *release, const struct call *grant) {
+  return lock_token(release) != NO_TOKEN && lock_token(release) != lock_token(grant);
+}
 
 /* Reads the version from a versioned register's result. Returns false if it is not a number. */
 bool read_version(const struct atoms *atoms, uint32_t atom, uint32_t *version);

@@ -97,6 +97,8 @@ static void handle_release(struct lock_context *context, uint32_t place, struct 
   const struct call *call = call_of(context, at);
   const bool is_open = mine && mine->release == NO_INDEX;
   if (call->outcome == OUTCOME_FAIL) {
+    if (is_open && lock_tokens_may_differ(call, call_of(context, mine->acquire)))
+      return;
     if (is_open && mine->from != NO_EVENT && mine->until == NO_EVENT && !lapses_meanwhile(context, place))
       keep_first(context, RELEASE_REFUSED, call->complete, at, mine->acquire, NO_INDEX);
     return;
@@ -244,6 +246,8 @@ static void describe(const struct lock_context *context) {
 }
 
 bool explain_lock(struct reason *reason) {
+  if (explain_tokens(reason))
+    return true;
   const size_t room = reason->part->count + (size_t)1;
   struct lock_context context = {.reason = reason,
                                  .owners = xmalloc(room * sizeof(int64_t)),

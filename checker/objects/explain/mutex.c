@@ -84,6 +84,8 @@ static bool is_wrong(const struct turns *turns, uint32_t before, uint32_t call) 
   const bool acquire = reason_is(turns->reason, call, "acquire"), refused = one->outcome == OUTCOME_FAIL;
   if (!other && acquire != refused) /* The lock starts free, which is what this outcome needs. */
     return false;
+  if (other && refused && !acquire && lock_tokens_may_differ(one, other))
+    return false;
   uint32_t begin = 0;
   if (other)
     begin = other->invoke < one->invoke ? other->invoke : one->invoke;
@@ -91,6 +93,8 @@ static bool is_wrong(const struct turns *turns, uint32_t before, uint32_t call) 
 }
 
 bool explain_mutex(struct reason *reason) {
+  if (explain_tokens(reason))
+    return true;
   const struct object_calls *part = reason->part;
   struct turns turns = {.reason = reason};
   uint32_t *order = region_take(&turns.memory, part->count * sizeof *order), count = 0;

@@ -25,6 +25,8 @@ struct diagnosis diagnose_lock(const struct naming *naming) {
   struct diagnosis diagnosis = {0};
   if (naming->reason->kind != REASON_SHORT)
     return diagnosis;
+  if (naming->reason->subject.anomaly != ANOMALY_NONE)
+    return (struct diagnosis){.anomaly = naming->reason->subject.anomaly};
   const struct operation *failed = find_failed(naming, acquires == is_refused ? "acquire" : "release");
   /* Without a witness, the first setup call holds the lock. */
   const bool holds_it =

@@ -77,6 +77,10 @@ static void add_arguments(const struct history *history, const struct objects *o
     const struct operation *operation = &history->operations[call->operation];
     if (!text_equal(operation->arguments->function, form->name))
       continue;
+    /* A run passes the result of an acquire to its release, even if that is no token. */
+    if (objects_function(objects, call) == FUNCTION_RELEASE &&
+        (objects->meaning.readings[call->operation].has_token || history->conventions.is_of_run))
+      continue;
     warnings_add(warnings, WARNING_UNUSED_KEY,
                  "index %" PRIu64 ": %s takes no argument, so %s was not used%s", operation->invoke_index,
                  form->name.data, excerpt_of(objects_json(objects, call->input.atom)).text,

@@ -67,6 +67,8 @@ static bool doubt_keys_in_values(const struct doubted *doubted, struct doubt *do
     return false;
   for (const struct call *call = objects->calls; call < objects->calls + objects->call_count; call++) {
     const enum known_function function = objects_function(objects, call);
+    if (function == FUNCTION_RELEASE && objects->meaning.readings[call->operation].has_token)
+      return false;
     if (function_forms[function].takes_value) {
       if (atoms_length(&objects->atoms, call->input) != 2 &&
           (function != FUNCTION_CAS || atoms_length(&objects->atoms, call->input) != 3))

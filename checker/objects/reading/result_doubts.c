@@ -9,8 +9,17 @@ static bool is_guessed_as(const struct objects *objects, enum known_function fun
          objects->meaning.results[function].meaning == meaning;
 }
 
-/* Returns true if the call is a write whose result was taken for a receipt or a previous value. */
+static bool has_tokens(const struct objects *objects, enum known_function function) {
+  return returns_tokens(objects->meaning.results[function].meaning);
+}
+
+/* Returns true if the call is a write whose result was taken for a receipt or a previous value, or an acquire
+ * that returned something like 0 among tokens. */
 static bool is_doubtful(const struct objects *objects, const struct write_result *write) {
+  if (has_tokens(objects, write->function))
+    return objects->meaning.results[write->function].is_guessed &&
+           !objects->meaning.readings[write->operation].is_sure_grant &&
+           !text_equal(objects_json(objects, write->result), text_of("false"));
   return is_guessed_as(objects, write->function, RETURNS_IGNORED) ||
          is_guessed_as(objects, write->function, RETURNS_PREVIOUS);
 }
@@ -135,8 +144,9 @@ static void explain_outcome(const struct doubted *doubted, const struct result_p
       ": %s returned %s, and the verdict depends on whether that reports a failure; %s if it does, or pass --returns %s=%s if it does not",
       doubted->history->operations[example->operation].invoke_index, name, excerpt_of(result).text,
       (const char *)fix.data, name,
-      returns_names[profile->known > 0 ? objects->meaning.results[example->function].meaning
-                                       : RETURNS_IGNORED]);
+      returns_names[profile->known > 0 || has_tokens(objects, example->function)
+                        ? objects->meaning.results[example->function].meaning
+                        : RETURNS_IGNORED]);
   bytes_free(&fix);
 }
 
@@ -168,7 +178,9 @@ static bool doubt_outcomes(const struct doubted *doubted, struct doubt *doubt, r
         function_may_return(example->function, RETURNS_CHANGED)) /* Their failures matter least. */
       example = write;
     is_affected[write->function] = true;
-    reread(doubted, doubt, write->function, RETURNS_SUCCESS);
+    reread(doubted, doubt, write->function,
+           has_tokens(objects, write->function) ? objects->meaning.results[write->function].meaning
+                                                : RETURNS_SUCCESS);
   }
   if (!example)
     return false;
@@ -176,6 +188,8 @@ static bool doubt_outcomes(const struct doubted *doubted, struct doubt *doubt, r
     if (!is_affected[write->function])
       continue;
     const bool fails = test(objects, &profiles[write->function], write);
+    if (has_tokens(objects, write->function) && !(fails && is_doubtful(objects, write)))
+      continue; /* The other reading checks the tokens too. */
     struct answer *answer = history_change_answer(doubt->other, write->operation);
     answer->value = fails && outcome == OUTCOME_FAIL ? text_of("false") : (struct text){0};
     const bool is_error = write->kind == RESULT_NOVEL && spells_error(objects_json(objects, write->result));

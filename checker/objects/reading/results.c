@@ -52,6 +52,14 @@ static bool take_flag(const struct objects *objects, struct call *call) {
   return true;
 }
 
+/* An acquire that returns tokens may return false if the lock is held. */
+static void take_refusal(const struct objects *objects, struct call *call) {
+  if (!text_equal(objects_json(objects, call->output.atom), text_of("false")))
+    return;
+  call->outcome = OUTCOME_FAIL;
+  call->effect = EFFECT_NONE;
+}
+
 /* Reads the result of a write as a total or a version, which the model validates. It may equal the argument
  * by chance. */
 static void take_number(const struct objects *objects, struct call *call, enum returns meaning) {
@@ -92,6 +100,8 @@ int results_interpret(const struct history *history, struct objects *objects, st
     } else if (meaning == RETURNS_WRITTEN && call->output.atom != ATOM_NULL &&
                (call->input.atom == ATOM_NULL || !is_plain(objects, call))) {
       call->input = call->output;
+    } else if (returns_tokens(meaning)) {
+      take_refusal(objects, call);
     } else if ((meaning == RETURNS_CHANGED || meaning == RETURNS_SUCCESS) && !take_flag(objects, call)) {
       results->example = call->operation;
       return meaning_refuse_results(history, &objects->meaning, function, ", which is neither true nor false",
