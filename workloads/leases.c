@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "workloads/generator.h"
+#include "workloads/tokens.h"
 
 bool leases_matter(const struct client_process *process) {
   return process->adapter && !process->choices &&
@@ -15,15 +16,18 @@ static bool is_acquire(const struct client_session *session) {
   return text_equal(session->request.args.function, text_of("acquire"));
 }
 
-/* Returns the session's lease for the key of its current request, or NULL. */
-static struct lease *find(const struct client_session *session) {
-  const struct text key = session->request.args.key;
+struct lease *lease_of_key(const struct client_session *session, struct text key) {
   for (size_t i = 0; i < LEASES_MAX; i++) {
     const struct lease *lease = &session->leases[i];
     if (lease->process != 0 && text_equal(key, text_of(lease->key)))
       return (struct lease *)lease;
   }
   return NULL;
+}
+
+/* Returns the session's lease for the key of its current request, or NULL. */
+static struct lease *find(const struct client_session *session) {
+  return lease_of_key(session, session->request.args.key);
 }
 
 /* A session with an adapter of its own is its only client. */
@@ -49,6 +53,7 @@ int lease_begin(struct client_session *session, struct error *error) {
   const struct text key = session->request.args.key;
   lease->process = -(process->options->shard + 1 + process->options->shard_count * process->lease_count++);
   snprintf(lease->key, sizeof lease->key, "%.*s", (int)key.size, key.data);
+  tokens_begin(session, lease);
   struct arguments lapse = lapse_of(lease);
   char owner[24];
   snprintf(owner, sizeof owner, "%" PRId64, session->process_number);
@@ -76,9 +81,10 @@ int lease_settle(struct client_session *session, const struct reply *reply, stru
   }
   struct lease *lease = find(session);
   const bool refused = text_equal(reply->answer.value, text_of(LOCK_REFUSED));
-  if (is_acquire(session) && reply->outcome == OUTCOME_OK)
+  if (is_acquire(session) && reply->outcome == OUTCOME_OK) {
     lease->program = program_of(session);
-  else if (is_acquire(session) || reply->outcome == OUTCOME_OK || refused) {
+    tokens_learn(session, lease, reply->answer.value);
+  } else if (is_acquire(session) || reply->outcome == OUTCOME_OK || (refused && !session->sends_old_token)) {
     const struct arguments lapse = lapse_of(lease);
     const int64_t ended = lease->process;
     lease->process = 0;

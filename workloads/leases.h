@@ -17,6 +17,9 @@
 /* Returns true if the system's model is a lock. Otherwise the other functions in this header do nothing. */
 bool leases_matter(const struct client_process *process);
 
+/* Returns the session's lease for the key, or NULL. */
+struct lease *lease_of_key(const struct client_session *session, struct text key);
+
 /* Records a lapse for an acquire. Call it before the invocation is written. */
 int lease_begin(struct client_session *session, struct error *error);
 

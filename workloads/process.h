@@ -37,6 +37,18 @@ struct lease {
 };
 #define LEASES_MAX 8 /* More than the number of locks in a working set. */
 
+/* The tokens for the releases of one lease, as JSON (tokens.h). An empty one is absent. */
+struct grant_tokens {
+  struct bytes own, old;
+};
+
+/* The last token that any session got for a key. */
+struct recent_token {
+  uint64_t key_sum;
+  struct bytes token;
+};
+#define RECENT_TOKENS 64
+
 struct client_session {
   struct client_process *process;
   size_t index; /* Index of the logical client within this process. */
@@ -59,6 +71,12 @@ struct client_session {
   int64_t invoked_ns;
   enum read_result last_read; /* The result of the session's last read. */
   struct lease leases[LEASES_MAX];
+  struct grant_tokens tokens[LEASES_MAX]; /* Indexed like `leases` */
+  struct last_grant {
+    int64_t process;
+    uint64_t sum; /* The checksum of its token */
+  } last_grant;
+  bool sends_old_token;           /* The last operation of the load is a release that must be refused. */
   struct choice_request question; /* The last one, if the client chooses its calls */
   unsigned lost_questions;        /* Those of the final read that its programs have read and not answered */
   bool has_more;                  /* See struct choice. */
@@ -114,6 +132,9 @@ struct client_process {
   struct session_queue resting; /* Their clients have chosen no call, and are asked again after a pause. */
 
   int64_t lease_count;
+  struct recent_token recent_tokens[RECENT_TOKENS];
+  bool has_tokens;      /* One process has got different results from its acquires. */
+  uint64_t grant_count; /* The grants since then */
   struct cold_lock cold_lock;
   struct hash_table torn_files; /* The keys that have had a write of unknown outcome (objects/damage.h) */
   struct adapter *adapter; /* Serves all sessions of a third-party system; NULL for the reference master. */

@@ -10,6 +10,7 @@
 #include "workloads/final/plan.h"
 #include "workloads/leases.h"
 #include "workloads/objects/damage.h"
+#include "workloads/tokens.h"
 
 /* Open-loop pacing falls behind while the cluster is unresponsive. It catches up by at most this much. */
 #define LAG_MAX_NS (100 * NS_PER_MS)
@@ -186,6 +187,7 @@ void sessions_close(struct client_process *process) {
 }
 
 void sessions_free(struct client_process *process) {
+  tokens_free(process);
   for (size_t i = 0; i < process->session_count; i++) {
     bytes_free(&process->sessions[i].text);
     bytes_free(&process->sessions[i].postponed.value);
@@ -294,7 +296,8 @@ void sessions_start_due(struct client_process *process) {
   const bool fixed = process->options->operations > 0;
   while (process->started + process->choosing < due && process->idle.first) {
     struct client_session *session = session_queue_pop(&process->idle);
-    const struct arguments drawn = next_operation(session, fixed);
+    struct arguments drawn = next_operation(session, fixed);
+    tokens_attach(session, &drawn);
     if (process->choices && text_equal(drawn.function, text_of(CHOICE_FUNCTION)))
       choosing_begin(session, &drawn);
     else if (!session_submit(session, &drawn))
@@ -406,7 +409,7 @@ static void continue_load(struct client_session *session, const struct reply *re
   read_plan_learn(process->plan, args, reply->outcome, &reply->answer);
   if (process->choices)
     choices_learn(process->choices, &session->question, args, reply->outcome, &reply->answer);
-  if (!session->repeats) {
+  if (!session->repeats && !tokens_kept_lock(session, reply)) {
     generator_learn(process->generator, session->index, args, reply->outcome, &reply->answer);
     generator_leave_stuck_set(process->generator, session->index, args, reply->outcome, &reply->answer,
                               now_ns);
