@@ -27,10 +27,12 @@ enum check_engine {
 
 /* The connection to a model that another program implements. */
 struct model_program {
-  /* Sends a line, unless `request` is absent, and receives one. `response` excludes the newline that follows
-   * it, and is valid until the next call. */
-  int (*exchange)(void *context, struct text request, struct text *response, struct error *error);
+  /* Receives the next line, or the first line again if `requests` is absent. `requests` has any number of
+   * lines to send; it must be empty, and the earlier ones must stay valid, until those are answered.
+   * `response` excludes the newline that follows it, and is valid until the next call. */
+  int (*exchange)(void *context, struct text requests, struct text *response, struct error *error);
   void *context;
+  bool needs_single_requests; /* It gets a request only after it has answered the previous one. */
 };
 
 /* Reads the program's first line. Call declaration_free() even after an error. */

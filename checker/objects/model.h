@@ -216,6 +216,13 @@ struct object_model {
   /* Applies a call to the state. Returns false if the call's result is impossible in this state; the search
    * then rolls back any changes. A call of unknown outcome takes effect as it would in this state. */
   bool (*apply)(struct object_state *state, const struct call *call);
+  /* For a model whose apply() is slow: announces the calls that the search is about to try in this state, as
+   * indices in `calls`. Optional. */
+  void (*foresee)(const struct object_state *state, const struct call *calls, const uint32_t *indices,
+                  uint32_t count);
+  /* Returns true if the call probably changes any state that allows it, so that the search need not try it in
+   * every state. A wrong guess only costs time. Optional. */
+  bool (*seems_to_change)(const struct object_model *model, const struct call *call);
   /* Explains a simple contradiction among calls that have no linearization (explain.h). Optional. */
   bool (*explain)(struct reason *reason);
   /* Appends the state as an initial value. Required for CONTENTS_STATE. */

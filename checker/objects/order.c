@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "checker/common/records.h"
 
@@ -46,7 +47,10 @@ static bool seen_add(struct seen_states *seen, struct hash key) {
 /* ---- The search ---- */
 
 #define NOTHING UINT32_MAX
-#define LOOKAHEAD_CALLS 16u /* Calls after the pending ones that are tested with is_outdated() */
+#define LOOKAHEAD_CALLS 16u      /* Calls after the pending ones that are tested with is_outdated() */
+#define FORESEEN_CALLS 64u       /* The most that foresee() announces at once */
+#define FORESEEN_COMPLETIONS 16u /* How far it looks for the next change */
+#define STALLED_BRIEFLY 2u       /* States without progress after which it expects alternatives to be tried */
 /* The stall limits of a timely pass and of the relaxed pass. */
 #define STALLED_STATES 50000u
 #define STALLED_STATES_PER_CALL 2000u
@@ -104,6 +108,7 @@ struct order_search {
   uint32_t definite, unknown;
   uint32_t *due; /* Calls with a known outcome, in completion order */
   uint32_t due_count, furthest;
+  uint64_t stalled; /* States since `furthest` last grew */
   struct order_pass pass;
   uint32_t *twins; /* For each call of unknown outcome: the previous equal call, or NOTHING */
   bool *is_placed, *is_noop;
@@ -178,11 +183,45 @@ static uint32_t own_call(const struct order_search *search) {
   return search->due[search->now.due];
 }
 
+/* Returns true for a call that is not tested for being a no-op. The search branches on it instead. */
+static bool is_left_untested(const struct order_search *search, uint32_t call) {
+  const struct object_model *model = search->model;
+  return model->seems_to_change && model->seems_to_change(model, &search->part->calls[call]);
+}
+
+/* Returns the call at whose completion the state will probably change or the search will backtrack. */
+static uint32_t next_obstacle(const struct order_search *search) {
+  uint32_t last = MIN(search->due_count - 1, search->now.due + FORESEEN_COMPLETIONS);
+  if (search->stalled >= STALLED_BRIEFLY)
+    last = MIN(last, MAX(search->furthest, search->now.due));
+  uint32_t due = search->now.due;
+  while (due < last && (search->is_placed[search->due[due]] || !is_left_untested(search, search->due[due])))
+    due++;
+  return search->due[due];
+}
+
+/* Announces the calls from `first` on that the search will probably try in this state, and returns the event
+ * before which they begin. It tries other changes than the due one only when it is stalled. */
+static uint32_t foresee(struct order_search *search, uint32_t first) {
+  const struct call *calls = search->part->calls;
+  const uint32_t obstacle = next_obstacle(search), end = calls[obstacle].complete;
+  uint32_t indices[FORESEEN_CALLS], count = 0;
+  for (uint32_t call = first; call != search->definite && calls[call].invoke < end && count < FORESEEN_CALLS;
+       call = search->links[call].next) {
+    const bool is_likely =
+        call == obstacle || search->stalled >= STALLED_BRIEFLY || !is_left_untested(search, call);
+    if (is_likely && !search->is_noop[call])
+      indices[count++] = call;
+  }
+  search->model->foresee(&search->state, calls, indices, count);
+  return end;
+}
+
 /* Places the pending read-only calls that fit the state, and marks the other calls that would change nothing
  * as no-ops. Returns false if all calls with a known outcome are placed. */
 static bool place_unchanging(struct order_search *search, struct order_budget *budget) {
   const struct call *calls = search->part->calls;
-  uint32_t call = search->links[search->definite].next;
+  uint32_t call = search->links[search->definite].next, foreseen_until = 0;
   for (;;) {
     while (search->now.due < search->due_count && search->is_placed[own_call(search)])
       search->now.due++;
@@ -190,9 +229,12 @@ static bool place_unchanging(struct order_search *search, struct order_budget *b
       return false;
     if (call == search->definite || calls[call].invoke > calls[own_call(search)].complete)
       return true;
+    if (search->model->foresee && calls[call].invoke >= foreseen_until)
+      foreseen_until = foresee(search, call);
     const uint32_t next = search->links[call].next;
     const size_t mark = search->state.undo.bytes.size;
-    const enum call_fit fit = search->is_noop[call] ? FIT_NOT : apply(search, call);
+    const bool is_skipped = search->is_noop[call] || is_left_untested(search, call);
+    const enum call_fit fit = is_skipped ? FIT_NOT : apply(search, call);
     if (fit == FIT_CHANGE) {
       state_roll_back(&search->state, mark);
     } else if (fit == FIT_NO_CHANGE && calls[call].effect == EFFECT_NONE) {
@@ -283,7 +325,10 @@ static void open_choice(struct order_search *search) {
 static bool try_effect(struct order_search *search, uint32_t call) {
   const size_t mark = search->state.undo.bytes.size;
   const enum call_fit fit = apply(search, call);
-  if (fit != FIT_CHANGE) {
+  /* A call that place_unchanging() left untested has no other way to be placed as a no-op. */
+  const bool is_unmarked_noop = fit == FIT_NO_CHANGE && search->model->seems_to_change &&
+                                !search->is_noop[call] && search->part->calls[call].complete != NO_EVENT;
+  if (fit != FIT_CHANGE && !is_unmarked_noop) {
     state_roll_back(&search->state, mark);
     return false;
   }
@@ -367,15 +412,15 @@ bool order_budget_is_spent(struct order_budget *budget, uint64_t bytes) {
 }
 
 static enum order_end run(struct order_search *search, struct order_budget *budget) {
-  for (uint64_t stalled = 0;; stalled++) {
+  for (;; search->stalled++) {
     if (!place_unchanging(search, budget))
       return ORDER_FOUND;
     if (search->now.due > search->furthest) {
       search->furthest = search->now.due;
-      stalled = 0;
+      search->stalled = 0;
     }
     if (order_budget_is_spent(budget, bytes_used(search)) || search->state.is_abandoned ||
-        stalled > search->pass.stall_limit)
+        search->stalled > search->pass.stall_limit)
       return ORDER_BUDGET;
     if (search->now.effects / 2 > search->part->count) /* Nothing bounds the repetitions of a relaxed pass. */
       return ORDER_BUDGET;

@@ -10,6 +10,8 @@
  * - A pending call that would change nothing in the current state is marked as a possible no-op. At its
  * completion, the search may place it at the point where it was marked. So the search branches only on calls
  * that change the state.
+ * - A user's model is slow to ask, so it gets the questions about one state together, and calls that seem to
+ * change every state are not tested for being no-ops.
  * - Calls of unknown outcome never complete. They are tried last, and of several equal ones only the earliest
  * is tried.
  * - If the state accumulates, every subset of such calls is another configuration, so cheaper passes precede

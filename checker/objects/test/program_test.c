@@ -32,15 +32,23 @@ static void execute(struct cells *state, const struct cells *call, struct bytes 
 
 static struct history *requests; /* Interns the requests of one check */
 
-static int exchange(void *context, struct text request, struct text *response, struct error *error) {
+static int exchange(void *context, struct text batch, struct text *response, struct error *error) {
   (void)error;
   static char line[100];
-  if (!request.data) {
+  static struct text unanswered;
+  if (!batch.data) {
     history_free(requests);
     requests = history_new();
     *response = text_of(context);
     return 0;
   }
+  if ((batch.size > 0) == (unanswered.size > 0))
+    cr_assert_fail("a batch must be sent exactly when the previous one is answered");
+  if (batch.size > 0)
+    unanswered = batch;
+  const char *newline = memchr(unanswered.data, '\n', unanswered.size);
+  const struct text request = text_make(unanswered.data, (size_t)(newline + 1 - unanswered.data));
+  unanswered = text_make(newline + 1, unanswered.size - request.size);
   const uint32_t count = requests->text_count;
   const bool is_repeated = history_text(requests, request.data, request.size).number <= count;
   const char *f, *type;

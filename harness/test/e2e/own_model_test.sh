@@ -23,6 +23,33 @@ expect 3 'line 6: the model would not see "result"' "$assay" check renamed "${ba
 expect 0 valid "$assay" check renamed --member result=result "${bank[@]}"
 expect 64 'omit them' "$assay" check good --model counter "${bank[@]}"
 
+# Requests come several at a time. A model that takes each read for one request gets them singly, and one with "batches" gets
+# each call once. All give the same verdicts.
+cat >forms.py <<'PYTHON'
+import json, os, sys
+exec(open("bank.py").read().split("\nprint(")[0])
+form, calls = sys.argv[1], {}
+print(json.dumps({"initial": 0, "reads": ["balance"], "errors": ["insufficient"], "batches": form != "chunks"}), flush=True)
+def answer(state, call):
+    return dict(zip(("ok", "state"), step(state, call)), why="it has %d" % state)
+while form == "chunks" and (chunk := os.read(0, 65536)):
+    print(json.dumps(answer(json.loads(chunk)["state"], json.loads(chunk))), flush=True)
+for batch in map(json.loads, sys.stdin):
+    assert all(calls.get(call["id"]) != call for call in batch["new"])
+    calls.update((call["id"], call) for call in batch["new"])
+    answers = [answer(batch["state"], calls[number]) for number in batch["calls"]]
+    print(json.dumps(answers[:1] if form == "short" else answers), flush=True)
+PYTHON
+/usr/bin/python3 record.py 5000 >long # It has more calls than there are ids.
+for form in chunks batches; do
+  expect 0 'valid: 5.000 operations' "$assay" check long --model-command "/usr/bin/python3 forms.py $form"
+  expect 1 'it has [0-9]+' "$assay" check bad --model-command "/usr/bin/python3 forms.py $form"
+done
+expect 3 'one answer for each of the [0-9]+ "calls"' "$assay" check good --model-command '/usr/bin/python3 forms.py short'
+# Only a failure on the first batch can be a way of reading. A later crash is never tried again.
+expect 3 'ended without answering' "$assay" check good --model-command \
+  '[ -e crashed ] && exec /usr/bin/python3 bank.py; touch crashed; /usr/bin/python3 bank.py | { sed -u 200q; kill -KILL 0; }'
+
 # A file cannot name a program.
 for header in '"model":"touch ran"' '"model":"custom","model-command":"touch ran","model_command":"touch ran"'; do
   { echo "{\"history\":1,$header}" && cat short; } >named
