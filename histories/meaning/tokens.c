@@ -4,6 +4,11 @@
 
 #include "histories/meaning/internal.h"
 
+/* A value is a name if its process gets it this often. Twice also happens when a counter starts again. */
+#define NAME_GRANTS 3
+/* A string with this many hexadecimal digits is probably random, as a UUID is. */
+#define RANDOM_DIGITS 24
+
 /* An acquire or a release. */
 struct lock_call {
   bool is_grant, is_release;
@@ -39,8 +44,8 @@ struct token_survey {
 
   /* The grants that returned a value */
   uint32_t example;
-  size_t grants, integers, bits, statuses, errors, echoes, own_numbers;
-  size_t repeating_processes; /* They had several grants. */
+  size_t grants, integers, random_texts, bits, statuses, errors, echoes, own_numbers;
+  size_t repeating_processes; /* They had NAME_GRANTS grants. */
   bool varies_in_key;
   bool varies_in_process; /* The successful releases count too. */
   bool is_shared;         /* A value went from a living process to another one. */
@@ -65,6 +70,13 @@ static bool is_integer(struct text canonical) {
     if (!isdigit((unsigned char)digits.data[i]))
       return false;
   return digits.size > 0;
+}
+
+static bool looks_random(struct text json) {
+  size_t digits = 0;
+  for (size_t i = 0; i < json.size; i++)
+    digits += isxdigit((unsigned char)json.data[i]) != 0;
+  return digits >= RANDOM_DIGITS;
 }
 
 static uint64_t sum_of(struct token_survey *survey, struct text json) {
@@ -117,6 +129,7 @@ static void count_grant(struct token_survey *survey, uint32_t position, const st
   if (survey->grants++ == 0)
     survey->example = position;
   survey->integers += call->is_integer;
+  survey->random_texts += looks_random(call->value);
   survey->bits += has_word(" 0 1 -1 ", without_quotes(call->value));
   survey->statuses += spells_http_status(call->value);
   survey->errors += !call->is_integer && spells_error(call->value);
@@ -129,7 +142,7 @@ static void count_grant(struct token_survey *survey, uint32_t position, const st
   survey->varies_in_key |= add_grant(of_key, call);
   struct first_value *of_process = process_entry(survey, process);
   survey->varies_in_process |= add_grant(of_process, call);
-  survey->repeating_processes += of_process->grants == 2;
+  survey->repeating_processes += of_process->grants == NAME_GRANTS;
 
   /* After an unknown outcome, a client continues as another process and keeps its name. */
   struct last_receiver *last = hash_table_add(&survey->receivers, sizeof *last, call->sum);
@@ -197,10 +210,12 @@ static bool are_names(const struct token_survey *survey) {
     return false;
   if (survey->own_numbers == survey->grants)
     return true;
-  /* Ids of sessions or nodes. One process that gets a number twice shows a repeated token instead. */
+  /* Ids of sessions or nodes. They have the form of tokens, so several processes must keep theirs. */
   if (values >= 2 && survey->repeating_processes >= 2)
     return true;
-  return survey->integers == 0 && values < survey->grants && !survey->is_shared;
+  /* A word such as "alice" has to come back only once. */
+  const bool are_words = survey->integers == 0 && survey->random_texts == 0;
+  return are_words && values < survey->grants && !survey->is_shared;
 }
 
 /* Returns true if the grants return a constant, a flag or a status code. */

@@ -60,7 +60,7 @@ Test(tokens, other_results_are_no_tokens) {
       BARE_HOLD(0, "OK") BARE_HOLD(1, "OK"),
       HOLD(2, 2) HOLD(1, 1) HOLD(2, 2),
       HOLD(0, "alice") HOLD(1, "bob") HOLD(0, "alice"),
-      HOLD(0, 7001) HOLD(1, 5002) HOLD(0, 7001) HOLD(1, 5002),
+      HOLD(0, 7001) HOLD(1, 5002) HOLD(0, 7001) HOLD(1, 5002) HOLD(0, 7001) HOLD(1, 5002),
       CALL(0, "acquire", 9, "ok", 9) RELEASE(0, 9) CALL(0, "acquire", 3, "ok", 3) RELEASE(0, 3),
       GRANT(2, 1) RELEASE(2, 2) GRANT(1, 2) RELEASE(1, 1), /* The releases name their processes. */
   };
@@ -89,6 +89,9 @@ Test(tokens, a_violation_names_the_tokens) {
        "the token 41"},
       {HOLD_KEY(1, 7) HOLD_KEY(2, 3) HOLD_KEY(1, 6), ANOMALY_TOKEN_GOES_BACK, "the token 6"},
       {HOLD(0, 42) HOLD(1, 42), ANOMALY_REPEATED_TOKEN, "the same token"},
+      {HOLD(0, 1) HOLD(1, 2) HOLD(0, 1) HOLD(1, 2), ANOMALY_REPEATED_TOKEN, "the token 1"},
+      {HOLD(0, "f3a7c1d2-0b94-4e58-9c6a-51d8") HOLD(0, "f3a7c1d2-0b94-4e58-9c6a-51d8"),
+       ANOMALY_REPEATED_TOKEN, "the same token"},
       {HOLD(0, 42) HOLD(0, 42), ANOMALY_REPEATED_TOKEN, "the same token"},
       {HOLD(0, "f3") HOLD(1, "a7") HOLD(2, "f3"), ANOMALY_REPEATED_TOKEN, "the token \"f3\""},
       {HOLD(0, 41) GRANT(0, 42) RELEASE(0, 41), ANOMALY_OLD_TOKEN_RELEASED,
