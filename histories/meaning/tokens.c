@@ -284,7 +284,7 @@ static void choose_tokens(struct token_survey *survey) {
   const bool is_passed_back = releases_carry_tokens(survey);
   if (survey->history->conventions.returns[FUNCTION_ACQUIRE] == RETURNS_GUESSED) {
     const enum returns guess = guess_tokens(survey, is_passed_back);
-    /* The user of a run learns from a note that the values which it passed back were not checked. */
+    /* A note says that the values which a run passed back were not checked. */
     const bool needs_note = survey->history->conventions.is_of_run && is_passed_back;
     if (guess != RETURNS_GUESSED || needs_note)
       *results = (struct write_results){
