@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "harness/cli/system/trial.h"
+#include "histories/meaning/meaning.h"
 #include "histories/values/log_call.h"
 
 /* One request of the smoke test. `expected` is its result as JSON, or NULL if any ok is correct. */
@@ -152,6 +153,9 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
     call = trial_call(trial, node, &args);
   while (!trial->failure[0] && !is_right(call, node, question) && call->answer->code != ANSWER_UNSUPPORTED &&
          time_monotonic_ns() - began_ns < within_ns);
+  if (strcmp(question->function, "acquire") == 0 && call->outcome == OUTCOME_OK &&
+      spells_token(operation_output(call)))
+    snprintf(trial->token, sizeof trial->token, "%s", answer_of(call));
   const bool supported = call->answer->code != ANSWER_UNSUPPORTED,
              right = is_right(call, node, question) || !supported;
   const bool shows_value =
@@ -243,6 +247,8 @@ static void try_requests(struct trial *trial, void (*replace)(struct trial *, co
       continue;
     if (!changed && question->key && strcmp(question->key, "\"k1\"") == 0)
       question->expected = NULL;
+    if (strcmp(question->function, "release") == 0 && trial->token[0])
+      question->value = trial->token;
     const bool is_supported = try_at_nodes(trial, question, first);
     changed &= is_supported || question->everywhere;
     if (!is_supported && replace)

@@ -333,7 +333,7 @@ enqueue 2 1|enqueue 1 2|dequeue - 2|dequeue - 1
 append "a" 1|append "b" 2|get - "ab"|get - "a"
 append "a" "a"|append "b" "ab"|get - "ab"|get - "a"
 put "a" "e1"|append "b" "e2"|get - "ab"|get - "a"
-acquire - 7|release - -|acquire - 8|release - -
+acquire - 200|release - -|acquire - 200|release - -
 END
 calls 'append "a" "a"' 'append "b" "ab"' 'append "c" "ac"'
 gives 3 'the new text'
