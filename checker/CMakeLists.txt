@@ -1,5 +1,5 @@
 add_library(assay-check STATIC
-  check.c certificate.c result.c time_doubts.c weaker.c fs/check_file_system.c fs/commit_order.c fs/pool.c
+  check.c certificate.c own_words.c result.c time_doubts.c weaker.c fs/check_file_system.c fs/commit_order.c fs/pool.c
   common/batches.c common/components.c common/intern.c common/names.c common/placement.c common/records.c common/rewrite.c
   fs/model/facts.c fs/model/footprint.c fs/model/model.c fs/model/presence.c fs/model/step.c fs/model/tree.c fs/model/watch.c
   fs/replay/fs.c fs/replay/guesses.c fs/replay/lookahead.c fs/replay/reach.c fs/replay/replay.c fs/replay/conflicts.c

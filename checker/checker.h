@@ -39,6 +39,19 @@ struct model_program {
 int model_program_declare(const struct model_program *program, struct declaration *declaration,
                           struct error *error);
 
+#define OWN_CLASS_MAX 48u
+#define BROKEN_RULE "broken rule" /* The anomaly that a user's check finds, and the title of its class */
+
+/* These take the JSON values of the members "class" and "why". */
+bool own_class_is_valid(struct text json);
+/* Returns the name as a static string, which may outlive the check. */
+const char *own_class_keep(struct text json);
+void own_reason_append(struct text json, struct bytes *out);
+
+static inline bool anomaly_is_rule(const char *anomaly) {
+  return anomaly && strcmp(anomaly, BROKEN_RULE) == 0;
+}
+
 struct check_options {
   enum check_engine engine;
   int64_t time_budget_ns; /* 0 for the default of 60 s */

@@ -17,7 +17,7 @@ int verdict_exit_code(enum verdict verdict) {
 }
 
 const char *method_words(const char *method) {
-  static const char *const words[] = {"by witness", "by replay", "by refutation"};
+  static const char *const words[] = {"by witness", "by replay", "by refutation", "by rules"};
   for (size_t i = 0; method != NULL && i < ARRAY_SIZE(words); i++)
     if (strcmp(words[i] + strlen("by "), method) == 0)
       return words[i];

@@ -51,6 +51,9 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
        "use a model of your own, which this shell command runs (docs/how-to/write-a-model.md)", 0, 0},
       {"model-timeout", FLAG_DURATION, &history->model_timeout_ns, "TIME",
        "how long that model may take to start or to answer (default 10s)", 1e6, 86400e9},
+      {"check-command", FLAG_STRING, &history->check_command, "COMMAND",
+       "judge the whole history with this shell command, alone unless a flag names a model or a level (docs/how-to/write-a-check.md)",
+       0, 0},
   };
   memcpy(flags, declared, sizeof declared);
 }
@@ -94,11 +97,24 @@ static int take_members(struct history_flags *history, struct error *error) {
   return status;
 }
 
+static bool has_only_rules(const struct history_flags *history) {
+  const bool names_model = history->model_command || history->empty || history->given_initial ||
+                           history->returns.count + history->errors.count > 0 ||
+                           (history->reading.model && !model_is_program(text_of(history->reading.model)));
+  return history->check_command && !names_model &&
+         (!history->consistency ||
+          history->reading.dialect.conventions.consistency.level == CONSISTENCY_RULES);
+}
+
+static bool has_own_calls(const struct history_flags *history) {
+  return history->model_command || has_only_rules(history);
+}
+
 static int take_functions(struct history_flags *history, struct error *error) {
   struct name_map *functions = &history->reading.dialect.functions;
   int status =
       take_pairs("function", "set=put", &history->functions, &history->function_renames, functions, error);
-  for (size_t i = 0; status == 0 && !history->model_command && i < functions->count; i++) {
+  for (size_t i = 0; status == 0 && !has_own_calls(history) && i < functions->count; i++) {
     const struct text ours = functions->all[i].ours;
     if (function_named(ours) == FUNCTION_OTHER && operation_kind_of(ours) < 0 && !function_answers(ours) &&
         model_function(&model_table[MODEL_BANK], ours) < 0 && !text_equal(ours, text_of(NAME_IGNORED)))
@@ -144,6 +160,12 @@ static int take_value(const char *flag, const char *given, struct bytes *json, s
 }
 
 static int take_command(struct history_flags *history, struct error *error) {
+  if (history->check_command && *history->check_command == '\0')
+    return error_set(error, ERR_BAD_INPUT, "--check-command needs a command, such as 'python3 order.py'");
+  if (has_only_rules(history)) {
+    history->reading.model = PROGRAM_MODEL_NAME;
+    history->reading.dialect.conventions.consistency = (struct consistency){CONSISTENCY_RULES};
+  }
   if (!history->model_command)
     return history->model_timeout_ns == 0
                ? 0
@@ -186,16 +208,16 @@ int history_flags_take(struct history_flags *history, struct error *error) {
       take_command(history, error) != 0 || take_units(history, error) != 0)
     return ERR_BAD_INPUT;
   history->reading.dialect.conventions.empty = text_of((const char *)history->empty_json.data);
-  history->reading.dialect.folds_case = !history->model_command;
+  history->reading.dialect.folds_case = !has_own_calls(history);
   history->reading.splits_etcd |= history->given_initial != NULL;
   history->initial = (const char *)history->json.data;
   return 0;
 }
 
 bool history_flags_any(const struct history_flags *history) {
-  return history->model_command || history->format || history->keys || history->given_initial ||
-         history->reading.model || history->empty || history->consistency || history->time_unit ||
-         history->reading.merges_by_time ||
+  return history->model_command || history->check_command || history->format || history->keys ||
+         history->given_initial || history->reading.model || history->empty || history->consistency ||
+         history->time_unit || history->reading.merges_by_time ||
          history->members.count + history->functions.count + history->returns.count + history->errors.count >
              0 ||
          history->reading.dialect.conventions.missing_is_null;

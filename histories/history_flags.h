@@ -4,14 +4,14 @@
 
 #include "histories/histories.h"
 
-#define HISTORY_FLAGS 15u
+#define HISTORY_FLAGS 16u
 #define PROGRAM_FLAGS 2u /* The last of them, which assay-verify and `assay export` do not have */
 
 /* Must be zero-initialised. */
 struct history_flags {
   const char *format, *keys, *given_initial, *empty, *consistency,
       *time_unit; /* The flags' raw values, or NULL */
-  const char *model_command;
+  const char *model_command, *check_command;
   int64_t model_timeout_ns; /* 0 for the default */
   struct flag_list members, functions, returns, errors;
   /* The parsed values for history_read_as() and check_options; valid after history_flags_take(). */

@@ -6,7 +6,7 @@ add_library(assay-nemesis STATIC
   inject/membership.c inject/member_changes.c inject/roster.c inject/zookeeper.c inject/store.c inject/command.c inject/servers.c inject/layers.c
   cluster/sandbox.c cluster/sandbox_explain.c cluster/members.c cluster/cluster.c cluster/sidecars.c cluster/store.c cluster/node.c cluster/tree.c cluster/described.c cluster/limit.c
   cluster/firewall.c cluster/port.c cluster/remote.c cluster/worker.c teardown/sandbox_init.c teardown/descendants.c teardown/fuse_guard.c teardown/output_relay.c
-  output/output.c output/collector.c output/witness.c output/descendants.c output/log_files.c
+  output/output.c output/collector.c output/witness.c output/descendants.c output/log_files.c output/spool.c output/sdk_lines.c
   provider/local.c provider/local_disks.c provider/netns.c provider/netns_links.c provider/host.c provider/ssh.c
   provider/ssh_hosts.c provider/isolation.c
   agent/agent.c agent/requests.c agent/links.c agent/leftovers.c

@@ -1,6 +1,6 @@
 # The reference master's description is embedded, because the programs are copied to other machines without any data files.
 assay_embed(assay/system system_text_of_assay own)
-add_library(assay-systems STATIC actions.c description.c command.c find.c groups.c lines.c needs.c roles.c storage_clients.c values.c
+add_library(assay-systems STATIC actions.c description.c command.c find.c groups.c lines.c needs.c patterns.c roles.c storage_clients.c values.c
   images/cache.c images/keys.c images/nodes.c ${own})
 target_link_libraries(assay-systems PUBLIC assay-operations)
 assay_test(systems-description test/description_test.c LINK assay-systems)
@@ -18,6 +18,9 @@ assay_script_test(systems-redis-cluster COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test
 assay_script_test(systems-redis-power COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/redis_power_test.sh LABELS e2e)
 foreach(name bbolt lmdb lmdb-writemap rocksdb sqlite-journal sqlite-wal)
   assay_script_test(systems-embedded-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/embedded_test.sh ${name} LABELS e2e)
+endforeach()
+foreach(name go python)
+  assay_script_test(systems-sdks-${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/sdks_test.sh ${name} LABELS e2e)
 endforeach()
 assay_script_test(systems-postgresql COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/postgresql_test.sh LABELS e2e TIMEOUT 600)
 assay_script_test(systems-mariadb COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test/mariadb_test.sh LABELS e2e TIMEOUT 900)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/operations/models.h"
+#include "base/process/assertions.h"
 #include "systems/description.h"
 
 #define PREFIX "ASSAY_"
@@ -326,6 +327,9 @@ struct words system_client_command(const struct system_description *system, cons
   words_add(&words, "/usr/bin/env");
   words_add(&words, "--chdir=%s", system->directory);
   add_environment(&words, &variables, true);
+  if (getenv(CLIENT_SPOOL))
+    words_add(&words, SDK_OUTPUT "=%s/n%zu.%016" PRIx64, getenv(CLIENT_SPOOL), node + 1,
+              random_seed_from_system());
   words_add(&words, "ASSAY=%s/assay", programs ? programs : ".");
   words_add_all(&words, (const char *const[]){"/bin/sh", "-c", command, NULL});
   words_free(&variables);

@@ -14,6 +14,7 @@
 #include "base/operations/models.h"
 #include "systems/actions.h"
 #include "systems/images/keys.h"
+#include "systems/patterns.h"
 #include "systems/reading.h"
 #include "systems/storage_clients.h"
 
@@ -39,6 +40,7 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"model", FLAG_STRING, &system->model, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
       {{"model-command", FLAG_STRING, &system->model_command}, .syntax = VALUE_COMMAND},
       {{"bank-total", FLAG_INT, &system->bank_total, NULL, NULL, 1, 9e15}, .syntax = VALUE_NUMBER},
+      {{"reads", FLAG_STRING, &reading->reads}, .syntax = VALUE_LIST},
       {{"refusals", FLAG_STRING, &reading->refusals}, .syntax = VALUE_LIST},
       {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"version", FLAG_STRING, &system->version, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
@@ -61,6 +63,9 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"consistency", FLAG_STRING, &system->consistency, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
       {{"settle", FLAG_DURATION, &system->settle_ns, NULL, NULL, 1e6, 86400e9}, .syntax = VALUE_NUMBER},
       {{"log-errors", FLAG_STRING, &system->log_errors, NULL, NULL, 0, 0}, .syntax = VALUE_PATTERN},
+      {{"log-never", FLAG_STRING}, .syntax = VALUE_PATTERN, .repeats = true},
+      {{"log-sometimes", FLAG_STRING}, .syntax = VALUE_PATTERN, .repeats = true},
+      {{"check", FLAG_STRING, &system->check}, .syntax = VALUE_COMMAND},
       {{"disk", FLAG_STRING, &reading->disk, NULL, NULL, 0, 0},
        .syntax = VALUE_WORD,
        .choices = {"journal", "posix"}},
@@ -154,6 +159,8 @@ static int take(void *context, const struct description_key *key, const char *va
     reading->system->engine_line = line;
   if (strcmp(name, "action") == 0 || strcmp(name, "undo") == 0)
     return actions_take(&reading->source, line, reading->system, name, value);
+  if (strcmp(name, "log-never") == 0 || strcmp(name, "log-sometimes") == 0)
+    return patterns_take_assertion(&reading->source, line, reading->system, name, value);
   if (strcmp(name, "peer") == 0)
     reading->peer_line[reading->system->role_count] = line;
   *seen = line;
@@ -228,9 +235,17 @@ static int check_models(const struct reading *reading, struct system_description
                   "the models fs and posix do not go with others: give each its own description");
   free(system->model);
   system->model = xstrdup(system->models.items[0]);
-  return check_key_of_model(reading, PROGRAM_MODEL_NAME, "model-command", "the program that judges each call")
-             ?: check_key_of_model(reading, model_table[MODEL_BANK].name, "bank-total",
-                                   "the sum of the balances in each key");
+  if (system->check && system_lists_model(system, "fs"))
+    return REFUSE(reading, line_of(reading, "check"), "a check cannot judge the model fs: remove this line");
+  if (reading->reads && !(system_lists_model(system, PROGRAM_MODEL_NAME) && system_has_only_rules(system)))
+    return REFUSE(
+        reading, line_of(reading, "reads"),
+        "reads is for calls that only a check judges, because a model knows its reads: remove this line");
+  if (!system_has_only_rules(system) && check_key_of_model(reading, PROGRAM_MODEL_NAME, "model-command",
+                                                           "the program that judges each call") != 0)
+    return ERR_BAD_INPUT;
+  return check_key_of_model(reading, model_table[MODEL_BANK].name, "bank-total",
+                            "the sum of the balances in each key");
 }
 
 static const struct system_traits reference_traits = {.has_linked_client = true,
@@ -332,26 +347,6 @@ static int check_consistency(const struct reading *reading, const struct system_
   int status = consistency_parse("consistency", text_of(system->consistency), &consistency, &why);
   status = status ?: consistency_check_models(consistency, &system->models, &why);
   return status == 0 ? 0 : REFUSE(reading, line_of(reading, "consistency"), "%s", why.message);
-}
-
-static int check_log_errors(const struct reading *reading, const char *pattern) {
-  regex_t compiled;
-  char cause[200];
-  if (description_matches(pattern, "^[|]|[^\\][|]$"))
-    return REFUSE(
-        reading, line_of(reading, "log-errors"),
-        "log-errors begins or ends with |, so it matches every line: remove it, or write [|] to match it");
-  if (description_matches(pattern, "(^|[^\\])\\\\d"))
-    return REFUSE(reading, line_of(reading, "log-errors"),
-                  "log-errors has \\d, which extended regular expressions do not support: write [0-9]");
-  const int code = regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB);
-  if (code == 0) {
-    regfree(&compiled);
-    return 0;
-  }
-  regerror(code, &compiled, cause, sizeof cause);
-  return REFUSE(reading, line_of(reading, "log-errors"),
-                "log-errors is not an extended regular expression, as grep -E takes it: %s", cause);
 }
 
 static bool is_address(const char *text) {
@@ -482,7 +477,8 @@ static int check(const struct reading *reading, struct system_description *syste
   if (status == 0 && system->consistency)
     status = check_consistency(reading, system);
   if (status == 0 && system->log_errors)
-    status = check_log_errors(reading, system->log_errors);
+    status =
+        pattern_check(&reading->source, line_of(reading, "log-errors"), "log-errors", system->log_errors);
   if (status == 0 && system->clock == SYSTEM_CLOCK_SHIM && line_of(reading, "image") != 0)
     status = REFUSE(reading, line_of(reading, "clock"),
                     "the shim cannot be loaded into an image: remove this line");
@@ -495,6 +491,8 @@ static int check(const struct reading *reading, struct system_description *syste
   system->syncs_start =
       reading->synced_start ? is_word(reading->synced_start, "yes") : system_has_images(system);
   description_split(reading->needs, &system->needs);
+  separate_by_commas(reading->reads);
+  system->reads = words_of_lists((const char *const[]){reading->reads, NULL});
   separate_by_commas(reading->refusals);
   system->refusals = words_of_lists((const char *const[]){reading->refusals, NULL});
   if (status == 0 && reading->refusals && system->models.count == 1 &&
@@ -515,7 +513,7 @@ static int read_text(const char *path, const char *text, struct system_descripti
   reading.group = &reading.defaults;
   name_keys(&reading, system);
   int status = description_read_lines(&reading.source, take, &reading, &reading.last_line);
-  set_default(&system->model, system->model_command ? PROGRAM_MODEL_NAME : "register");
+  set_default(&system->model, system->model_command || system->check ? PROGRAM_MODEL_NAME : "register");
   set_default(&system->peer, "$HOST:$PEER_PORT");
   set_default(&system->between, " ");
   if (status == 0)
@@ -523,7 +521,7 @@ static int read_text(const char *path, const char *text, struct system_descripti
   char *const texts[] = {reading.disk,         reading.questions,        reading.processes, reading.variables,
                          reading.tmp,          reading.environment,      reading.needs,     reading.external,
                          reading.client_roles, reading.shared_directory, reading.access,    reading.clock,
-                         reading.synced_start, reading.refusals};
+                         reading.synced_start, reading.refusals,         reading.reads};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   container_free(&reading.defaults.container);
@@ -556,22 +554,27 @@ static void free_group(struct system_role *role) {
 void system_free(struct system_description *system) {
   if (!system || system == system_own())
     return;
-  char *const texts[] = {system->name,       system->directory,    system->start,         system->join,
-                         system->peer,       system->between,      system->setup,         system->client,
-                         system->model,      system->snapshots,    system->faults,        system->corrupt,
-                         system->log_errors, system->bootstrap,    system->consistency,   system->probe,
-                         system->version,    system->add_member,   system->remove_member, system->allow,
-                         system->require,    system->model_command};
+  char *const texts[] = {system->name,       system->directory,     system->start,         system->join,
+                         system->peer,       system->between,       system->setup,         system->client,
+                         system->model,      system->snapshots,     system->faults,        system->corrupt,
+                         system->log_errors, system->bootstrap,     system->consistency,   system->probe,
+                         system->version,    system->add_member,    system->remove_member, system->allow,
+                         system->require,    system->model_command, system->check};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (size_t i = 0; i < system->role_count; i++)
     free_group(&system->roles[i]);
   for (size_t i = 0; i < system->task_count; i++)
     free_group(&system->tasks[i]);
+  for (size_t i = 0; i < system->log_assertion_count; i++) {
+    free(system->log_assertions[i].name);
+    free(system->log_assertions[i].pattern);
+  }
   actions_free(system);
   words_free(&system->variables);
   words_free(&system->models);
   words_free(&system->refusals);
+  words_free(&system->reads);
   words_free(&system->needs);
   words_free(&system->addresses);
   free(system);

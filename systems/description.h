@@ -15,6 +15,14 @@
 #define ACTION_NAME_MAX 24
 
 /* Something that an operator does to a running system. */
+#define SYSTEM_LOG_ASSERTIONS_MAX 64
+
+/* A named pattern for the nodes' logs. */
+struct log_assertion {
+  char *name, *pattern;
+  bool must_be_reached; /* Otherwise it must never match. */
+};
+
 struct system_action {
   char name[ACTION_NAME_MAX + 1];
   const char *command, *undo; /* `undo` may be NULL */
@@ -108,17 +116,21 @@ struct system_description {
   char *snapshots;       /* extra node arguments that cause frequent snapshots, or NULL */
   /* Names of the environment variables that configure the system. A run records their values. */
   struct words variables;
-  int64_t nodes;          /* default number of nodes */
-  int64_t room;           /* disk space that a new node preallocates, in bytes */
-  int64_t stop_ns;        /* time that a node may take to exit after a stop signal */
-  int64_t setup_ns;       /* how long `setup` may take; 0 if the description does not say */
-  double time_scale;      /* multiplies the default durations of a run */
-  char *faults;           /* the default of --nemesis, or NULL */
-  char *allow, *require;  /* what is added to the flags of those names, or NULL */
-  char *corrupt;          /* space-separated globs of the files below DATA that may be corrupted, or NULL */
-  char *consistency;      /* the default for --consistency, or NULL */
-  int64_t settle_ns;      /* the default for --settle, or 0 */
-  char *log_errors;       /* an extended regular expression for log lines that fail a run, or NULL */
+  int64_t nodes;         /* default number of nodes */
+  int64_t room;          /* disk space that a new node preallocates, in bytes */
+  int64_t stop_ns;       /* time that a node may take to exit after a stop signal */
+  int64_t setup_ns;      /* how long `setup` may take; 0 if the description does not say */
+  double time_scale;     /* multiplies the default durations of a run */
+  char *faults;          /* the default of --nemesis, or NULL */
+  char *allow, *require; /* what is added to the flags of those names, or NULL */
+  char *corrupt;         /* space-separated globs of the files below DATA that may be corrupted, or NULL */
+  char *consistency;     /* the default for --consistency, or NULL */
+  int64_t settle_ns;     /* the default for --settle, or 0 */
+  char *log_errors;      /* an extended regular expression for log lines that fail a run, or NULL */
+  struct log_assertion log_assertions[SYSTEM_LOG_ASSERTIONS_MAX];
+  size_t log_assertion_count;
+  struct words reads;     /* the functions that change nothing, if only `check` judges the calls */
+  char *check;            /* the program that judges the whole history, or NULL */
   struct words needs;     /* programs and files that must be installed; may contain shell variables */
   bool external;          /* the cluster already runs: Assay starts no node */
   struct words addresses; /* HOST:PORT of each external node; empty if the client finds them itself */
@@ -160,6 +172,12 @@ int system_find(const char *name, struct system_description **system, struct err
 /* Loads the description behind a flag such as --s3, from the shipped folder endpoints/. */
 int system_find_endpoint(const char *kind, struct system_description **system, struct error *error);
 bool system_has_transactions(const struct system_description *system);
+
+/* Returns true if the calls of the model PROGRAM_MODEL_NAME have no program for each step, but only a check.
+ */
+static inline bool system_has_only_rules(const struct system_description *system) {
+  return system->check && !system->model_command;
+}
 bool system_lists_model(const struct system_description *system, const char *name);
 /* Selects a listed model, or for mounts and transactions that of a workload. Ignores any other name. */
 void system_use_workload(const struct system_description *system, const char *workload);

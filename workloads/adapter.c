@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/process/assertions.h"
 #include "base/secrets/secrets.h"
 #include "histories/transaction.h"
 #include "histories/values/log_call.h"
@@ -63,6 +64,7 @@ struct adapter_call {
 };
 
 struct adapter_program {
+  bool has_printed_banner; /* Its last line was SDK_BANNER. */
   struct adapter *adapter;
   struct child child;
   size_t node;
@@ -300,7 +302,9 @@ static void take_builtin_members(const struct adapter_options *options,
 static void on_line(struct child *child, const char *given) {
   struct adapter_program *program = child->context;
   struct adapter *adapter = program->adapter;
-  if (program->killed || adapter->closing)
+  const bool ends_banner = program->has_printed_banner && *given == '\0';
+  program->has_printed_banner = text_begins(text_of(given), text_of(SDK_BANNER));
+  if (program->killed || adapter->closing || program->has_printed_banner || ends_banner)
     return;
   struct parsed_response response;
   struct error error;

@@ -21,6 +21,7 @@ static const struct {
     [CONSISTENCY_BALANCES] = {"balances", "consistent in its balances"},
     [CONSISTENCY_TOTALS] = {"totals", "consistent in its totals"},
     [CONSISTENCY_UNIQUE_IDS] = {"unique-ids", "free of duplicate ids"},
+    [CONSISTENCY_RULES] = {"rules", "within its rules"},
     [CONSISTENCY_LOG] = {"log", "a correct log"},
     [CONSISTENCY_OF_TRANSACTIONS] = {"read-uncommitted", "read uncommitted"},
     {"strong-session-read-uncommitted", "read uncommitted in session order"},
@@ -116,6 +117,13 @@ static const char *missing_models(enum consistency_level level, enum object_kind
 
 int consistency_check_model(struct consistency consistency, const char *model, struct error *error) {
   const struct model_entry *traits = model_traits(text_of(model));
+  if (consistency.level == CONSISTENCY_RULES)
+    return model_is_program(text_of(model))
+               ? 0
+               : error_set(
+                     error, ERR_BAD_INPUT,
+                     "the level rules is for calls that no model judges, so it excludes the model %s; omit one of them",
+                     model);
   if (family_of(traits)->only_level == CONSISTENCY_LOG)
     return consistency.level == CONSISTENCY_UNSPECIFIED || consistency.level == CONSISTENCY_LOG
                ? 0

@@ -20,6 +20,7 @@ enum consistency_level {
   CONSISTENCY_BALANCES,
   CONSISTENCY_TOTALS,
   CONSISTENCY_UNIQUE_IDS,
+  CONSISTENCY_RULES,           /* Only a user's own check judges the calls. */
   CONSISTENCY_LOG,             /* The only level of logs */
   CONSISTENCY_OF_TRANSACTIONS, /* The first of the TRANSACTION_LEVELS; see consistency_of_transactions() */
 };

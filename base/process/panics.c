@@ -1,4 +1,5 @@
 #include "base/process/panics.h"
+#include "base/process/assertions.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -181,6 +182,12 @@ bool panic_names_only_signal(const char *line) {
 
 /* ---- Searching a file ---- */
 
+static void blank_lines_from(char *text, const char *start) {
+  for (char *at = text; (at = strstr(at, start));)
+    while (*at != '\n' && *at != '\0')
+      *at++ = '\n';
+}
+
 /* Reads a string whose lines all end with a newline. A NUL, as a power loss leaves it, ends a line too. */
 static size_t read_lines(int fd, char *text, size_t capacity, int64_t offset) {
   const ssize_t got = pread(fd, text, capacity, offset);
@@ -191,6 +198,9 @@ static size_t read_lines(int fd, char *text, size_t capacity, int64_t offset) {
   for (char *at = text; (at = memchr(at, '\r', size - (size_t)(at - text)));)
     *at = '\n';
   text[size] = '\0';
+  /* An assertion's name or details may quote a panic. */
+  blank_lines_from(text, LOGGED_ASSERTION);
+  blank_lines_from(text, SDK_BANNER);
   return size;
 }
 

@@ -190,16 +190,6 @@ static void write_state(const struct object_state *state, struct bytes *json) {
 
 /* ---- Reasons ---- */
 
-/* Results refer to their names as to static ones, and may outlive the check. */
-static const char *keep_class(struct text name) {
-  static struct words classes;
-  for (size_t i = 0; i < classes.count; i++)
-    if (text_equal(name, text_of(classes.items[i])))
-      return classes.items[i];
-  words_add(&classes, "%.*s", (int)name.size, name.data);
-  return classes.items[classes.count - 1];
-}
-
 /* The search rejects millions of calls, so their reasons are not cached, and the program is asked again. */
 static void give_reason(const struct object_state *state, const struct call *call,
                         struct rejection *rejection) {
@@ -211,14 +201,8 @@ static void give_reason(const struct object_state *state, const struct call *cal
       next != NONE)
     return;
   if (!spells_null(found[CLASS]))
-    rejection->class = keep_class(without_quotes(found[CLASS]));
-  if (spells_null(found[WHY]))
-    return;
-  struct bytes canonical = {0};
-  canonical_append(found[WHY], &canonical);
-  const struct text why = *found[WHY].data == '"' ? without_quotes(text_of_bytes(&canonical)) : found[WHY];
-  bytes_append_shown(&rejection->why, why.data, why.size);
-  bytes_free(&canonical);
+    rejection->class = own_class_keep(found[CLASS]);
+  own_reason_append(found[WHY], &rejection->why);
 }
 
 /* ---- Checking ---- */

@@ -6,8 +6,6 @@
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
-#define CLASS_SIZE_MAX 48u
-
 uint32_t program_add_state(struct program_model *own, struct text json) {
   const uint32_t count = own->states.count;
   const uint32_t state = text_table_add(&own->states, history_text(own->texts, json.data, json.size));
@@ -164,14 +162,6 @@ static void write_batch(const struct object_state *state, const struct model_que
 
 /* ---- Answers ---- */
 
-/* A class goes into file names and lists of known findings, where a colon separates it from its title. */
-static bool is_class(struct text json) {
-  static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 _.-";
-  const struct text name = without_quotes(json);
-  return *json.data == '"' && name.size > 0 && name.size <= CLASS_SIZE_MAX &&
-         strspn(name.data, allowed) == name.size;
-}
-
 /* Replaces `*state` with the next state, or with NONE if the call is not allowed. */
 static int read_response(struct program_model *own, struct text line, const struct call *call,
                          uint32_t *state, struct text found[MEMBERS], struct error *error) {
@@ -181,11 +171,11 @@ static int read_response(struct program_model *own, struct text line, const stru
         error, ERR_BAD_INPUT,
         "the model answered '%s'; it must answer {\"ok\":true,\"state\":…} or {\"ok\":false}, and print anything else to standard error",
         line_excerpt(line).text);
-  if (!spells_null(found[CLASS]) && !is_class(found[CLASS]))
+  if (!spells_null(found[CLASS]) && !own_class_is_valid(found[CLASS]))
     return error_set(
         error, ERR_BAD_INPUT,
         "the model answered '%s'; \"class\" must be a name of at most %u letters, digits, spaces, '_', '.' and '-'; put details into \"why\"",
-        line_excerpt(line).text, CLASS_SIZE_MAX);
+        line_excerpt(line).text, OWN_CLASS_MAX);
   if (*found[OK].data == 'f')
     *state = NONE;
   else if (call->effect != EFFECT_NONE && !call->reveals && !found[STATE].data)

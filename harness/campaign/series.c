@@ -8,6 +8,7 @@
 #include "harness/campaign/jobs/overload.h"
 #include "harness/common/document.h"
 #include "harness/common/stops.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/situations/situations.h"
@@ -93,6 +94,7 @@ void series_add(struct series *series, int64_t seed, json_t *result, bool is_evi
   series->counts[result_verdict(result)]++;
   if (is_evidence)
     situations_add_up(series->situations, json_object_get(result, "situations"));
+  assertions_add_up(series->assertions, result);
   crash_points_add_up(&series->crash_points, json_object_get(result, CRASH_POINTS), is_evidence);
   count_places(series);
   features_add_up(series->features, json_object_get(result, "features"));
@@ -113,6 +115,7 @@ void series_absorb(struct series *series, const json_t *summary) {
   json_t *row;
   size_t i;
   situations_add_up(series->situations, json_object_get(summary, "situations"));
+  assertions_add_up(series->assertions, summary);
   crash_points_add_up(&series->crash_points, json_object_get(summary, CRASH_POINTS), true);
   json_array_foreach(json_object_get(series->crash_points, "places"), i, row) json_object_del(row, "avoided");
   count_places(series);
@@ -211,10 +214,17 @@ static char *summary_sentence(const struct series *series) {
 void series_print_situations(FILE *out, const json_t *situations) {
   static const struct table_column columns[] = {
       {"situation", "name"}, {"count", "count"}, {"runs that reached it", "runs_reached"}};
-  if (json_array_size(situations) == 0)
-    return;
-  fputc('\n', out);
-  table_print(out, columns, ARRAY_SIZE(columns), situations);
+  json_t *rows = json_array(), *row;
+  size_t i;
+  json_array_foreach(situations, i, row) { /* Assertions have their own table. */
+    if (!situation_is_within(document_string(row, "name", ""), ASSERTION_SITUATION))
+      json_array_append(rows, row);
+  }
+  if (json_array_size(rows) > 0) {
+    fputc('\n', out);
+    table_print(out, columns, ARRAY_SIZE(columns), rows);
+  }
+  json_decref(rows);
 }
 
 void series_print_details(FILE *out, const json_t *run) {
@@ -236,6 +246,9 @@ static void print_summary(const struct series *series, const char *sentence) {
     if (result_verdict(run) != RUN_VALID)
       series_print_details(series->out, run);
   }
+  json_t *assertions = assertions_of_series(series->assertions);
+  assertions_print_series(series->out, assertions);
+  json_decref(assertions);
   crash_points_print(series->out, series->crash_points);
   features_print(series->out, series->features);
   caveats_print(series->out, series->caveats);
@@ -253,6 +266,7 @@ json_t *series_json(const struct series *series, const char *sentence) {
   document_set(summary, "not_run", series->total - series->done);
   json_object_set_new(summary, "interrupted", json_boolean(series->interrupted));
   json_object_set(summary, "situations", series->situations);
+  json_object_set_new(summary, "assertions", assertions_of_series(series->assertions));
   if (json_array_size(series->features) > 0)
     json_object_set(summary, "features", series->features);
   json_object_set(summary, CRASH_POINTS, series->crash_points);
@@ -284,6 +298,7 @@ void series_begin(struct series *series, const struct settings *settings,
                             .total = settings->last_seed - settings->first_seed + 1,
                             .runs = json_array(),
                             .situations = json_array(),
+                            .assertions = json_object(),
                             .features = json_array(),
                             .caveats = json_array(),
                             .printed_notices = json_object()};
@@ -297,6 +312,7 @@ void series_end(struct series *series) {
   stops_release();
   json_decref(series->runs);
   json_decref(series->situations);
+  json_decref(series->assertions);
   json_decref(series->crash_points);
   json_decref(series->features);
   json_decref(series->caveats);

@@ -24,10 +24,10 @@ struct series {
   FILE *out; /* for human-readable text */
   struct jobs jobs;
   uint64_t total, done, counts[RUN_CLASSES];
-  json_t *runs;                            /* the member "runs" of the summary */
-  json_t *situations, *features, *caveats; /* the sums over all runs */
-  json_t *crash_points;                    /* likewise; NULL if no run had any */
-  json_t *printed_notices;                 /* set of the messages printed so far, as object keys */
+  json_t *runs;                                         /* the member "runs" of the summary */
+  json_t *situations, *assertions, *features, *caveats; /* the sums over all runs */
+  json_t *crash_points;                                 /* likewise; NULL if no run had any */
+  json_t *printed_notices; /* set of the messages printed so far, as object keys */
   bool interrupted;
   const char *stop_reason; /* why no further run starts; NULL while the series continues */
 };
@@ -43,7 +43,7 @@ void series_print_run(struct series *series, int64_t seed, const json_t *result)
 /* Counts a run, and also its situations if `is_evidence`. Prints the result for --json. */
 void series_add(struct series *series, int64_t seed, json_t *result, bool is_evidence);
 
-/* Adds the situations, places, features and caveats of another summary, but not its runs. */
+/* Adds the situations, assertions, places, features and caveats of another summary, but not its runs. */
 void series_absorb(struct series *series, const json_t *summary);
 
 /* Appends ": 1 invalid, 2 valid." */

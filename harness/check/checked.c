@@ -16,6 +16,8 @@
 #include "harness/store/store.h"
 #include "harness/store/whole.h"
 
+#define OTHER_OPERATIONS_MAX 10
+
 void checked_make_vacuous(struct check_result *result, const char *reason) {
   assert(result->verdict == VERDICT_VALID);
   free(result->explanation);
@@ -45,24 +47,48 @@ static void demand_answers(const struct history *history, struct check_result *r
   bytes_free(&why);
 }
 
-/* Prefixes an error with the path. The history and the counterexample of a run use the run's model, unless a
- * flag names one. */
+static bool is_history_of_store(const char *path) {
+  const char *name = basename(path);
+  return strcmp(name, STORE_HISTORY) == 0 || strcmp(name, STORE_HISTORY PACKED_SUFFIX) == 0;
+}
+
+/* The history and the counterexample of a run use the run's programs, unless a flag names one. The check
+ * needs the whole history, or the operations that it has named itself. */
+static int find_programs(const struct checked *checked, const struct check_flags *flags,
+                         struct run_model *programs, struct error *error) {
+  const struct history_flags *given = &flags->history;
+  const bool is_whole = is_history_of_store(checked->path),
+             has_only_rules = checked->history->conventions.consistency.level == CONSISTENCY_RULES;
+  *programs = (struct run_model){{given->model_command, .timeout_ns = given->model_timeout_ns},
+                                 {given->check_command}};
+  if (given->model_command || given->check_command ||
+      !(is_whole || model_is_program(checked->history->model)))
+    return 0;
+  char *run = checked_sibling_path(checked->path, ".");
+  const int status = run_model_find(run, flags->trusts, programs, error);
+  free(run);
+  if (has_only_rules || !model_is_program(checked->history->model))
+    programs->command.command = NULL;
+  if (!is_whole && !has_only_rules)
+    programs->rules.command = NULL;
+  return status;
+}
+
+/* Prefixes an error with the path. */
 static int decide(struct checked *checked, const struct check_flags *flags,
                   const struct check_options *options, struct error *error) {
   struct error own = {0};
-  struct run_model model = {{flags->history.model_command, .timeout_ns = flags->history.model_timeout_ns}};
+  struct run_model programs;
   struct check_options given = *options;
-  int status = 0;
-  if (!model.command.command && model_is_program(checked->history->model)) {
-    char *run = checked_sibling_path(checked->path, ".");
-    status = run_model_find(run, flags->trusts, &model, &own);
-    free(run);
-    /* The check is that of the run, which has more time and names each class. */
-    given.time_budget_ns += flags->options.time_budget_ns > 0 ? 0 : history_span_ns(checked->history);
-    given.surveys |= given.minimise;
-  }
-  status = status ?: model_process_check(&model.command, checked->history, &given, &checked->result, &own);
-  run_model_free(&model);
+  int status = find_programs(checked, flags, &programs, &own);
+  /* The check is that of the run, which has more time and names each class. */
+  if (programs.directory && flags->options.time_budget_ns == 0)
+    given.time_budget_ns += history_span_ns(checked->history);
+  given.surveys |= programs.script && given.minimise;
+  if (status == 0)
+    status = check_with_rules(&programs.command, &programs.rules, checked->history, &given, &checked->result,
+                              &own);
+  run_model_free(&programs);
   return status == 0 ? 0 : error_set(error, status, "%s: %s", checked->path, own.message);
 }
 
@@ -110,7 +136,8 @@ json_t *checked_weaker(const struct check_result *result) {
 
 void checked_add_counts(json_t *object, const struct check_result *result) {
   const struct read_counts *found = &result->counts;
-  if (!consistency_is_invariant(result->consistency) || !result->model)
+  if (!consistency_is_invariant(result->consistency) || result->consistency.level == CONSISTENCY_RULES ||
+      !result->model)
     return;
   json_t *counts =
       json_pack("{s:i, s:i, s:i, s:s?}", "reads", found->reads, "final_reads", found->final_reads,
@@ -251,11 +278,6 @@ void checked_give_up(struct checked *checked, const struct check_flags *flags, c
       (struct check_result){.consistency = flags->history.reading.dialect.conventions.consistency,
                             .verdict = VERDICT_UNKNOWN,
                             .explanation = xstrdup(reason)};
-}
-
-static bool is_history_of_store(const char *path) {
-  const char *name = basename(path);
-  return strcmp(name, STORE_HISTORY) == 0 || strcmp(name, STORE_HISTORY PACKED_SUFFIX) == 0;
 }
 
 /* Returns result.json if the file is the history of a stored run, or NULL. */
@@ -439,6 +461,24 @@ char *checked_sibling_path(const char *path, const char *name) {
   char *other = path_join(slash ? directory : ".", name);
   free(directory);
   return other;
+}
+
+json_t *checked_other_classes(const struct check_result *result) {
+  json_t *rows = result->survey.count > 1 ? json_array() : NULL;
+  for (uint32_t i = 1; i < result->survey.count; i++) {
+    const struct anomaly_kind *kind = &result->survey.kinds[i];
+    struct bytes operations = {0};
+    history_print(kind->counterexample, OTHER_OPERATIONS_MAX, "", &operations);
+    bytes_append_u8(&operations, 0);
+    json_array_append_new(
+        rows, json_pack("{s:s, s:i, s:o, s:o, s:o}", "class",
+                        anomaly_title(kind->anomaly ?: "violation without a class", kind->phenomenon).text,
+                        "count", (int)kind->count, "explanation", document_text(kind->explanation),
+                        "counterexample", checked_indexes(kind->counterexample), "operations",
+                        document_text((const char *)operations.data)));
+    bytes_free(&operations);
+  }
+  return rows;
 }
 
 json_t *checked_indexes(const struct history *counterexample) {

@@ -75,4 +75,7 @@ json_t *checked_indexes(const struct history *counterexample);
 /* Returns the path of the file `name` in the same directory as `path`. The caller frees it. */
 char *checked_sibling_path(const char *path, const char *name);
 
+/* Returns the member "other_classes" of a result, or NULL if the survey has only the result's own. */
+json_t *checked_other_classes(const struct check_result *result);
+
 #endif

@@ -3,14 +3,8 @@
 #define ASSAY_HARNESS_CHECK_MODEL_PROCESS_H
 
 #include "checker/checker.h"
+#include "harness/check/user_program.h"
 #include "systems/description.h"
-
-struct model_command {
-  const char *command;   /* For /bin/sh. NULL if the model is a built-in one. */
-  const char *directory; /* NULL for the current one */
-  int64_t timeout_ns;    /* For each line; 0 for the default */
-  const char *log;       /* The file to which its standard error is appended; NULL to inherit that */
-};
 
 /* Returns the command of the model that the system has in use. It points into `system`. */
 struct model_command model_command_of(const struct system_description *system);
@@ -21,9 +15,9 @@ int model_process_check(const struct model_command *command, const struct histor
                         const struct check_options *options, struct check_result *result,
                         struct error *error);
 
-/* Starts the model only to read its first line. Leaves `declaration` empty if there is no command. Call
- * declaration_free() even after an error. */
-int model_process_declare(const struct model_command *command, struct declaration *declaration,
+/* Starts the system's model only to read its first line. Without such a program, the description's `reads`
+ * and `refusals` are the declaration. Call declaration_free() even after an error. */
+int model_process_declare(const struct system_description *system, struct declaration *declaration,
                           struct error *error);
 
 #endif

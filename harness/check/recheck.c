@@ -111,6 +111,12 @@ static void find_culprit(const struct history *counterexample, struct culprit *c
 
 static int check_until(struct recheck *recheck, int64_t until_ns, struct culprit *culprit,
                        struct error *error) {
+  /* A rule may need the end of the history. */
+  if (recheck->consistency.level == CONSISTENCY_RULES) {
+    recheck->verdict = VERDICT_UNKNOWN;
+    recheck->is_over = true;
+    return 0;
+  }
   const int64_t began_ns = time_running_ns();
   struct read_budget budget;
   struct history *all = NULL;

@@ -14,29 +14,24 @@ static void record_declaration(const struct declaration *declaration, json_t *te
   bytes_free(&json);
 }
 
-static void record_refusals(const struct words *refusals, json_t *test) {
-  json_t *errors = json_array();
-  for (size_t i = 0; i < refusals->count; i++)
-    json_array_append_new(errors, document_text(refusals->items[i]));
-  json_object_set_new(test, DECLARATION_MEMBER, json_pack("{s:o}", "errors", errors));
-}
-
 int run_model_record(const struct system_description *system, json_t *test, struct error *error) {
   const struct model_command command = model_command_of(system);
   if (model_traits(text_of(system->model))->kind == OBJECT_BANK)
     document_set(test, "initial", system->bank_total);
-  if (!command.command && system->refusals.count > 0)
-    record_refusals(&system->refusals, test);
-  if (!command.command)
-    return 0;
   struct declaration declaration = {0};
   struct error cause;
-  const int status = model_process_declare(&command, &declaration, &cause);
-  record_declaration(&declaration, test);
+  const int status = model_process_declare(system, &declaration, &cause);
+  if (model_is_program(text_of(system->model)) || declaration.errors.count > 0)
+    record_declaration(&declaration, test);
   declaration_free(&declaration);
-  json_object_set_new(test, "model_command", document_text(command.command));
-  json_object_set_new(test, "model_directory", document_text(command.directory));
-  document_set(test, "model_timeout_ns", command.timeout_ns);
+  if (command.command) {
+    json_object_set_new(test, "model_command", document_text(command.command));
+    document_set(test, "model_timeout_ns", command.timeout_ns);
+  }
+  if (system->check)
+    json_object_set_new(test, "check_command", document_text(system->check));
+  if (command.command || system->check)
+    json_object_set_new(test, "model_directory", document_text(system->directory));
   return status == 0 ? 0
                      : error_set(error, ERR_UNAVAILABLE, "%s/system: model-command: %s", system->directory,
                                  cause.message);
@@ -44,7 +39,10 @@ int run_model_record(const struct system_description *system, json_t *test, stru
 
 /* A model may depend on the variables that configure its system. A secret one was not stored, and keeps its
  * current value. */
-static char *with_variables(const json_t *test, const char *command) {
+static char *with_variables(const json_t *test, const char *member) {
+  const char *command = document_string(test, member, NULL);
+  if (!command)
+    return NULL;
   struct bytes script = {0};
   const char *name;
   const json_t *value;
@@ -70,30 +68,34 @@ static int take_model(const char *run, const json_t *test, bool trusts, struct r
   const bool is_local = real && origin_is_local(real, test);
   model->directory =
       is_local && file_exists(recorded) ? xstrdup(recorded) : path_join(real ?: run, STORE_SYSTEM);
-  model->script = with_variables(test, document_string(test, "model_command", ""));
+  model->script = with_variables(test, "model_command");
+  model->rules_script = with_variables(test, "check_command");
   free(real);
   if (!is_local && !trusts)
     return error_set(
         error, ERR_BAD_INPUT,
-        "nothing was executed, because the run is not marked as one that you made here. Check the model_command and the variables in its test.json, "
-        "and the files in %.300s. Then add --trust, or name a program with --model-command",
+        "nothing was executed, because the run is not marked as one that you made here. Check the model_command, the check_command and the variables in its test.json, "
+        "and the files in %.300s. Then add --trust, or name a program with --model-command or --check-command",
         shell_word(model->directory));
   model->command =
       (struct model_command){model->script, model->directory, document_integer(test, "model_timeout_ns", 0)};
+  model->rules = (struct model_command){model->rules_script, model->directory};
   return 0;
 }
 
 int run_model_find(const char *run, bool trusts, struct run_model *model, struct error *error) {
   *model = (struct run_model){0};
   json_t *test = document_read_in(run, "test.json", NULL);
-  const int status =
-      document_string(test, "model_command", NULL) ? take_model(run, test, trusts, model, error) : 0;
+  const bool has_program =
+      document_string(test, "model_command", document_string(test, "check_command", NULL));
+  const int status = has_program ? take_model(run, test, trusts, model, error) : 0;
   json_decref(test);
   return status;
 }
 
 void run_model_free(struct run_model *model) {
   free(model->script);
+  free(model->rules_script);
   free(model->directory);
   *model = (struct run_model){0};
 }

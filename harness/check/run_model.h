@@ -1,4 +1,4 @@
-/* run_model.h: the program of a user's model, as a stored run names it.
+/* run_model.h: the programs of a user's model and check, as a stored run names them.
  *
  * A run may come from anyone, so its program is started only if this user made the run here, or trusts it. */
 #ifndef ASSAY_HARNESS_CHECK_RUN_MODEL_H
@@ -6,16 +6,16 @@
 
 #include <jansson.h>
 
-#include "harness/check/model_process.h"
+#include "harness/check/rules.h"
 #include "harness/common/commands.h"
 
 #define TRUST_MODEL_FLAG(to)                                                                                 \
-  FLAG("trust", FLAG_BOOL, to, NULL, "allow the model program of a run from elsewhere", 0, 0)
+  FLAG("trust", FLAG_BOOL, to, NULL, "allow the model and the check of a run from elsewhere", 0, 0)
 
-/* All zero is a run with a built-in model. */
+/* All zero is a run with a built-in model and no check. */
 struct run_model {
-  struct model_command command;
-  char *script, *directory; /* `command` points to these. */
+  struct model_command command, rules;
+  char *script, *rules_script, *directory; /* The commands point to these. */
 };
 
 /* Adds the members for the system's model to a new test.json. Starts a user's model, to record its

@@ -34,7 +34,10 @@ void anomalies_append(struct bytes *text, const struct check_result *result) {
     const struct anomaly_kind *kind = &survey->kinds[i];
     bytes_append_format(
         text, "\n%s: ", anomaly_title(kind->anomaly ?: "violation without a name", kind->phenomenon).text);
-    append_share(text, result, kind->count);
+    if (anomaly_is_rule(kind->anomaly))
+      bytes_append_format(text, "%s found", COUNT_TEXT(kind->count));
+    else
+      append_share(text, result, kind->count);
     bytes_append_u8(text, '\n');
     append_example(text, kind->counterexample, kind->explanation);
   }

@@ -68,7 +68,7 @@ static void print_json(const struct check_settings *settings, const struct check
       result->method ? result->method : "", "counterexample", checked_indexes(result->counterexample),
       "explanation", result->explanation, "minimise_seconds", result->minimise_seconds, "proved_events",
       (json_int_t)result->proved_events, "hints", result->hints, "pass", result->pass);
-  if (settings->check.options.surveys)
+  if (settings->check.options.surveys || result->survey.count > 0)
     anomalies_add(object, result);
   outcomes_add_members(&checked->outcomes, object);
   json_object_set_new(object, "situations",

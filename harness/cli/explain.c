@@ -142,12 +142,14 @@ static void print_counterexample(const struct checked *checked, const struct sur
   print_reason(checked, around);
 }
 
-/* Prints an example of each other class that a user's model has given. */
+/* Prints an example of each other class that a user's model or check has given. */
 static void print_other_classes(const struct survey *survey) {
   struct bytes text = {0};
   for (uint32_t i = 1; i < survey->count; i++) {
     const struct anomaly_kind *kind = &survey->kinds[i];
-    bytes_append_format(&text, "\nAlso on %s: %s\n", quantity_of(kind->count, "key").text,
+    const bool is_rule = anomaly_is_rule(kind->anomaly);
+    bytes_append_format(&text, "\nAlso %s%s: %s\n", is_rule ? "" : "on ",
+                        quantity_of(kind->count, is_rule ? "time" : "key").text,
                         anomaly_title(kind->anomaly ?: "violation without a class", kind->phenomenon).text);
     history_print(kind->counterexample, SHOWN_MAX, "", &text);
     bytes_append_format(&text, "%s\n", kind->explanation);
@@ -181,6 +183,7 @@ static int explain(void *context, struct error *error) {
   int exit_code =
       checked_open("assay explain", settings->store, settings->of, &settings->check, &checked, error);
   const bool is_as_recorded = !settings->check.history.model_command &&
+                              !settings->check.history.check_command &&
                               !settings->check.options.object_model && !settings->check.options.initial;
   history_flags_free(&settings->check.history);
   if (exit_code != 0)

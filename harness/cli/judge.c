@@ -35,16 +35,15 @@ static int add_allowed(const struct flag_list *allowed, struct stored_run *store
   return status ?: settings_resolve_names(settings, error);
 }
 
-/* Gives the stored system the program of its model, if it has one. */
+/* Gives the stored system the programs of its model and its check, if it has them. */
 static int take_model(const struct judge_settings *settings, struct stored_run *stored,
                       struct run_model *model, struct error *error) {
-  if (!model_is_program(text_of(stored->system.model)))
-    return settings->model_command ? error_set(error, ERR_BAD_INPUT,
-                                               "--model-command: the run has a built-in model; omit the flag")
-                                   : 0;
-  const int status =
-      settings->model_command ? 0 : run_model_find(stored->evidence.run, settings->trusts, model, error);
+  if (settings->model_command && !json_object_get(stored->test, "model_command"))
+    return error_set(error, ERR_BAD_INPUT, "--model-command: the run has a built-in model; omit the flag");
+  const bool needs_run = !settings->model_command || json_object_get(stored->test, "check_command");
+  const int status = needs_run ? run_model_find(stored->evidence.run, settings->trusts, model, error) : 0;
   stored->system.model_command = (char *)(settings->model_command ?: model->command.command);
+  stored->system.check = model->rules_script;
   stored->system.directory = model->directory;
   return status;
 }

@@ -167,7 +167,16 @@ static int choose_consistency(struct settings *s, struct error *error) {
        (is_for_others ? consistency_check_models(s->consistency, &system->models, error)
                       : consistency_check_model(s->consistency, locks_files ? "posix" : model, error)) != 0))
     return ERR_BAD_INPUT;
+  const bool names_other_level = name && s->consistency.level != CONSISTENCY_RULES && !is_for_others;
   s->consistency = settings_level_of(s, model);
+  if (s->consistency.level == CONSISTENCY_RULES && names_other_level)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "the level %s needs a model, and this system has only a check: omit the level, or add model-command",
+        name);
+  if (s->consistency.level == CONSISTENCY_RULES && !system_has_only_rules(system))
+    return error_set(error, ERR_BAD_INPUT,
+                     "the level rules needs a description with check and without model-command");
   for (size_t i = 0; s->consistency.level == CONSISTENCY_WRITES && i < system->models.count; i++)
     if (model_is_chosen(system->models.items[i]) &&
         (rotation_has_models(s) || strcmp(system->models.items[i], model) == 0))

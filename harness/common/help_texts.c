@@ -135,7 +135,7 @@ const struct flag_group run_flag_groups[] = {
 };
 
 const struct flag_group check_flag_groups[] = {
-    {"the verdict", "model consistency initial strict allow all model-command model-timeout"},
+    {"the verdict", "model consistency initial strict allow all model-command model-timeout check-command"},
     {"reading a file",
      "store format keys returns empty error member function missing-is-null time-unit merge-by-time"},
     {"time and memory", "time-budget weaker-budget memory-budget threads engine ignore-hints"},

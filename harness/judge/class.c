@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "checker/checker.h"
 #include "harness/check/explanation.h"
 #include "harness/common/document.h"
 #include "harness/judge/places/places.h"
@@ -24,7 +25,7 @@ static bool is_of_data(const char *class) {
 
 bool class_exists(const char *name) {
   bool exists = is_of_data(name) || has_title(name, CLASS_RESTART) || has_title(name, CLASS_PANIC) ||
-                has_title(name, CLASS_OTHER_PANIC);
+                has_title(name, CLASS_OTHER_PANIC) || has_title(name, BROKEN_RULE);
   for (enum check check = 0; check < CHECKS; check++)
     exists |= has_title(name, usual_classes[check] ?: "violation");
   return exists;

@@ -5,6 +5,7 @@
 
 #include "base/formats/formats.h"
 #include "harness/common/document.h"
+#include "harness/store/logs/assertions.h"
 #include "harness/store/store.h"
 
 #define PARTS "parts/"
@@ -32,6 +33,7 @@ static json_t *file_sizes(const char *run) {
   struct words names = {0};
   json_t *sizes = json_object();
   words_add(&names, "events.jsonl");
+  words_add(&names, STORE_CLIENT_ASSERTIONS);
   for (int node = 1; node <= CLUSTER_NODES_MAX; node++)
     words_add(&names, "nodes/n%d/log", node);
   for (int process = 0; process < CLIENT_PROCESSES_MAX; process++)
@@ -101,6 +103,7 @@ static void take_document(struct stored_run *stored) {
       .time_scale = document_number(stored->test, "time_scale", 1),
       .roles = {{.serves = true}, {.nodes = serving > 0 && serving < nodes ? nodes - serving : 0}},
       .role_count = 2};
+  log_assertions_load(stored->test, &stored->system);
   const json_t *actions = json_object_get(document, "actions");
   for (size_t i = 0; i < json_array_size(actions) && i < SYSTEM_ACTIONS_MAX; i++)
     snprintf(stored->system.actions[stored->system.action_count++].name, ACTION_NAME_MAX + 1, "%s",

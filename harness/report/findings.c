@@ -6,6 +6,7 @@
 #include "harness/check/explanation.h"
 #include "harness/common/document.h"
 #include "harness/common/html.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/situations/situations.h"
@@ -67,10 +68,24 @@ static void append_crashes(struct bytes *page, const json_t *crashes) {
   json_decref(rows);
 }
 
+void findings_append_other_classes(struct bytes *page, const json_t *rows) {
+  static const struct table_column columns[] = {
+      {"class", "class"}, {"count", "count"}, {"the first", "explanation"}, {"its operations", "operations"}};
+  if (json_array_size(rows) == 0)
+    return;
+  html_raw(page, "<h2 id=\"other-classes\">Other violations</h2>\n");
+  html_table(page, columns, ARRAY_SIZE(columns), rows);
+}
+
 void findings_append_failures(struct bytes *page, const json_t *result) {
   static const struct table_column columns[] = {{"node", "node"}, {"count", "count"}, {"first line", "line"}};
   const json_t *log_errors = json_object_get(result, "log_errors");
+  findings_append_other_classes(page, json_object_get(result, "other_classes"));
   append_crashes(page, json_object_get(result, "crashes"));
+  if (json_array_size(assertions_listed(result)) > 0) {
+    html_raw(page, "<h2 id=\"assertions\">Assertions</h2>\n");
+    html_table(page, assertion_columns, ARRAY_SIZE(assertion_columns), assertions_listed(result));
+  }
   if (json_array_size(log_errors) == 0)
     return;
   html_raw(page, "<h2 id=\"log-errors\">Errors in logs</h2>\n");

@@ -16,7 +16,10 @@ bool findings_leader_is_known(const json_t *result);
 /* Returns the outcome of the availability bounds of the fault-free period, or NULL if there is none. */
 const char *findings_availability(const json_t *result);
 
-/* Appends the sections on crashes and log errors, if there were any. */
+/* Appends the rows of checked_other_classes(), if there are any. */
+void findings_append_other_classes(struct bytes *page, const json_t *rows);
+
+/* Appends the sections on those, crashes, assertions and log errors, if there were any. */
 void findings_append_failures(struct bytes *page, const json_t *result);
 
 /* Appends the sections on what was checked and on the final read. */

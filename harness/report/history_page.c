@@ -8,6 +8,7 @@
 #include "harness/common/document.h"
 #include "harness/common/html.h"
 #include "harness/judge/errors.h"
+#include "harness/report/findings.h"
 #include "harness/report/history/explorer.h"
 #include "harness/report/page.h"
 #include "histories/recorded.h"
@@ -145,6 +146,9 @@ static void append_history(struct bytes *page, const struct checked *checked, co
                                                   .valid = result->verdict == VERDICT_VALID,
                                                   .result = result,
                                                   .initial = initial});
+  json_t *others = checked_other_classes(result);
+  findings_append_other_classes(page, others);
+  json_decref(others);
   errors_append(page, checked->history, explanation_zero_ns(checked->history, input.timeline));
   json_decref(isolation);
   json_decref(diagnosis);

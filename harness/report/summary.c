@@ -7,6 +7,7 @@
 #include "harness/check/explanation.h"
 #include "harness/common/document.h"
 #include "harness/common/terminal.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/situations/situations.h"
@@ -184,6 +185,7 @@ static void print_crashes(FILE *out, const json_t *result) {
             shown(document_string(crash, "fault",
                                   document_boolean(crash, "at_start", false) ? "start-up" : "no fault")));
   }
+  assertions_print_counts(out, result);
   for (size_t i = 0; i < json_array_size(log_errors); i++) {
     const json_t *match = json_array_get(log_errors, i);
     fprintf(out, "log errors of %s: %lld, first: %s\n", shown(document_string(match, "node", "?")),

@@ -11,13 +11,16 @@
 #include "harness/check/focus.h"
 #include "harness/check/lenient_model.h"
 #include "harness/check/losses/losses.h"
+#include "harness/check/rules.h"
 #include "harness/common/document.h"
 #include "harness/common/stops.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/bounds.h"
 #include "harness/judge/evidence.h"
 #include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/effects.h"
 #include "harness/report/report.h"
+#include "harness/store/logs/assertions.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/panics.h"
 #include "harness/store/parts.h"
@@ -100,29 +103,43 @@ static void find_crashes(struct analysis *analysis) {
                       json_object_get(analysis->evidence.recorded, "log_errors"));
 }
 
-/* A user's model needs a round trip for each step, so its default budget grows with the run. */
+static void find_assertions(struct analysis *analysis) {
+  const struct cluster_settings *cluster = &analysis->evidence.settings->cluster;
+  const struct assertion_search search = {analysis->evidence.run, cluster->system,
+                                          analysis->timeline.load_began_ns,
+                                          cluster->provider == PROVIDER_SSH};
+  if (cluster->system->traits.is_self_contained)
+    return;
+  analysis->evidence.assertions = log_assertions_find(&search, &analysis->error);
+  assertions_keep_failures(analysis->evidence.assertions,
+                           json_object_get(analysis->evidence.recorded, "assertions"));
+}
+
+/* A user's programs are slower than the checker, so their default budget grows with the run. */
 static int64_t time_budget_ns(const struct settings *settings) {
-  const bool grows = model_is_program(text_of(settings->cluster.system->model)) &&
+  const struct system_description *system = settings->cluster.system;
+  const bool grows = (system->check || model_is_program(text_of(system->model))) &&
                      settings->time_budget_ns == settings_initial.time_budget_ns;
   return settings->time_budget_ns + (grows ? settings->time_ns : 0);
 }
 
-/* Adds what a user needs after a failure of the model's program. */
-static void describe_model_failure(struct analysis *analysis, const char *log) {
+/* Adds what a user needs after a failure of the model or the check. */
+static void describe_model_failure(struct analysis *analysis, const char *log, const char *program) {
   char *tail = log ? file_tail(log, MODEL_LINES_SHOWN, "  ") : xstrdup("");
   bytes_append_format(&analysis->model_failure, "%s\n", analysis->error.message);
   if (*tail)
     bytes_append_format(&analysis->model_failure, "last lines of %s:\n%s", log, tail);
-  bytes_append_format(&analysis->model_failure, "The history is kept. Fix the model, and run assay judge %s",
-                      shell_word(analysis->evidence.run));
+  bytes_append_format(&analysis->model_failure, "The history is kept. Fix the %s, and run assay judge %s",
+                      program, shell_word(analysis->evidence.run));
   free(tail);
 }
 
 static int decide(struct analysis *analysis, bool stores) {
   const struct settings *settings = analysis->evidence.settings;
-  struct model_command model = model_command_of(settings->cluster.system);
-  char *log = stores && model.command ? path_join(analysis->evidence.run, "logs/model.log") : NULL;
-  model.log = log;
+  struct model_command model = model_command_of(settings->cluster.system),
+                       rules = rules_command_of(settings->cluster.system);
+  char *log = stores ? path_join(analysis->evidence.run, "logs/model.log") : NULL;
+  model.log = rules.log = log;
   /* A user's model may give each violation its own class, and a known one must not hide the others. */
   const struct check_options options = {.time_budget_ns = time_budget_ns(settings),
                                         .memory_budget = (uint64_t)settings->memory_budget,
@@ -131,11 +148,12 @@ static int decide(struct analysis *analysis, bool stores) {
                                         .minimise = true,
                                         .surveys = model.command != NULL};
   const int status =
-      model_process_check(&model, analysis->history, &options, &analysis->check, &analysis->error);
-  if (status != 0 && model.command)
-    describe_model_failure(analysis, log);
-  analysis->evidence.has_lenient_model =
-      status == 0 && analysis->check.verdict == VERDICT_VALID && model_is_lenient(&model, analysis->history);
+      check_with_rules(&model, &rules, analysis->history, &options, &analysis->check, &analysis->error);
+  if (status != 0 && (model.command || rules.command))
+    describe_model_failure(analysis, log, !rules.command ? "model" : model.command ? "program" : "check");
+  analysis->evidence.has_lenient_model = status == 0 && model.command &&
+                                         analysis->check.verdict == VERDICT_VALID &&
+                                         model_is_lenient(&model, analysis->history);
   free(log);
   return status;
 }
@@ -221,6 +239,7 @@ json_t *analyse(const struct run_evidence *recorded, bool stores) {
     verdict_check_credentials(evidence, &analysis.error);
   }
   find_crashes(&analysis);
+  find_assertions(&analysis);
   if (stores && evidence->check)
     write_proof(&analysis);
   evidence->error = analysis.error.code != 0 && !evidence->damage ? analysis.error.message : NULL;
@@ -233,6 +252,7 @@ json_t *analyse(const struct run_evidence *recorded, bool stores) {
   json_decref(analysis.evidence.availability);
   json_decref(analysis.evidence.crashes);
   json_decref(analysis.evidence.log_errors);
+  json_decref(analysis.evidence.assertions);
   json_decref(analysis.evidence.losses);
   check_result_free(&analysis.check);
   bytes_free(&analysis.model_failure);

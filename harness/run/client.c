@@ -56,10 +56,10 @@ static int run(void *context, struct error *error) {
   options->address_count = settings->addresses.count;
   options->seed = (uint64_t)settings->seed;
   struct declaration declaration = {0};
-  const struct model_command model = model_command_of(options->system ?: system_own());
   options->declaration = &declaration;
-  const int exit_code =
-      model_process_declare(&model, &declaration, error) == 0 ? client_run(options) : ERR_UNAVAILABLE;
+  const int exit_code = model_process_declare(options->system ?: system_own(), &declaration, error) == 0
+                            ? client_run(options)
+                            : ERR_UNAVAILABLE;
   declaration_free(&declaration);
   tls_context_free(options->tls);
   system_free((struct system_description *)options->system);

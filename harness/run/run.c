@@ -29,6 +29,7 @@
 #include "harness/run/guard.h"
 #include "harness/run/run.h"
 #include "harness/run/runner/runner.h"
+#include "harness/store/logs/assertions.h"
 #include "harness/store/origin.h"
 #include "harness/store/privacy/masking.h"
 #include "harness/store/store.h"
@@ -90,6 +91,7 @@ static int write_parameters(const struct settings *settings, json_t *line, const
     json_object_set_new(test, "told_faults", scripted_faults(settings->schedule));
   if (settings->cluster.system->log_errors)
     json_object_set_new(test, "log_errors", document_text(settings->cluster.system->log_errors));
+  log_assertions_record(settings->cluster.system, test);
   json_object_set(test, "command_line", line);
   json_object_set_new(test, "command", json_string(command));
   json_object_set_new(test, "versions", versions_json(settings));

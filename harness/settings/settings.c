@@ -299,6 +299,8 @@ struct consistency settings_level_of(const struct settings *settings, const char
   struct consistency level = {0};
   if (name)
     consistency_parse("consistency", text_of(name), &level, NULL);
+  if (model_is_program(text_of(model)) && system_has_only_rules(settings->cluster.system))
+    return (struct consistency){CONSISTENCY_RULES};
   if (family_of(traits)->has_isolation && !consistency_is_weak(level))
     return consistency_of_transactions(ISOLATION_SERIALIZABLE, ORDER_OF_TIME);
   /* A level that does not fit such a model is meant for the other listed ones. */

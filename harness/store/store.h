@@ -35,6 +35,8 @@
 #define STORE_SYSTEM "system"
 /* The sizes of the nodes' logs over time. */
 #define STORE_LOG_SIZES "logs/sizes.jsonl"
+/* The assertions of the clients, if they have any. */
+#define STORE_CLIENT_ASSERTIONS "logs/assertions.log"
 /* The result of `assay compare`, in STORE/compare/TIME/. */
 #define COMPARISON_FILE "comparison.json"
 

@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/process/assertions.h"
 #include "base/process/reap.h"
 #include "base/process/spawn.h"
 #include "nemesis/cluster/tree.h"
@@ -199,11 +200,16 @@ static int run_program(struct process *process, const struct process_options *op
   if (pipe2(failures, O_CLOEXEC) != 0)
     return error_set_errno(error, ERR_IO, "cannot create a pipe");
   start.failures = failures[1];
-  start.environment = environment_with(options->environment);
+  struct words additions = {0};
+  words_add_all(&additions, (const char *const *)options->environment);
+  if (process->output.spool.directory)
+    words_add(&additions, SDK_OUTPUT "=%s/node", process->output.spool.directory);
+  start.environment = environment_with(additions.items);
   const pid_t pid = fork_child(&start);
   int status =
       pid < 0 ? error_set_errno(error, ERR_IO, "cannot start a process for %s", options->argv[0]) : 0;
   free((void *)start.environment);
+  words_free(&additions);
   close(failures[1]);
   struct start_failure failure;
   ssize_t got = 0;

@@ -1,4 +1,4 @@
-/* internal.h: the two helper processes of output.h, and their parts. */
+/* internal.h: the helper processes of output.h, and their parts. */
 #ifndef ASSAY_NEMESIS_OUTPUT_INTERNAL_H
 #define ASSAY_NEMESIS_OUTPUT_INTERNAL_H
 
@@ -7,6 +7,7 @@
 #include "nemesis/output/output.h"
 
 #define LOG_NAME "log"
+#define SPOOL_NAME ".assertions"
 #define COVER_NAME ".log" /* What the node sees as LOG_NAME. The name exists only while the node starts. */
 
 /* A position in a file that notices if the bytes before it are truncated or overwritten. */
@@ -41,6 +42,25 @@ struct witness {
 /* Sends a byte once the node may start. It then expects two ints: the node's pid, and at its end its wait()
  * status. It returns after the second. */
 void witness_run(const struct witness *witness);
+
+/* ---- spool.c ---- */
+
+/* Adds the assertions in the files of `directory` to the file `log`. When `control` becomes readable, it
+ * reads them a last time, sends a byte and returns. SIGIO must be blocked. */
+void spool_run(int control, const char *directory, const char *log);
+
+/* ---- sdk_lines.c ---- */
+
+enum sdk_kind { SDK_DECLARED, SDK_REACHED, SDK_FAILED, SDK_UNREADABLE, SDK_KINDS };
+
+struct sdk_lines {
+  const char *log;
+  struct hash_table seen[SDK_KINDS]; /* Of uint64_t: checksums of ids */
+  bool is_truncated;
+};
+
+/* Logs what a line says, if that is new. `client` is "" for a node. An incomplete line may be unreadable. */
+void sdk_lines_take(struct sdk_lines *lines, const char *client, struct text line, bool is_complete);
 
 /* ---- descendants.c: the processes below a node's first one ---- */
 

@@ -17,6 +17,7 @@
 /* Holds a burst while the collector waits for a processor. An ordinary user has 64 MiB for all pipes. */
 #define PIPE_BYTES (256 << 10)
 #define HELPER_TIMEOUT_MS 3000
+#define SPOOL_WAITS 10 /* Each takes that long. */
 #define MARK_BYTES 64
 
 struct file_mark file_mark_at(int fd, int64_t offset) {
@@ -84,7 +85,47 @@ static int await_byte(const struct output_helper *helper) {
   return byte;
 }
 
+/* ---- Assertions ---- */
+
+int sdk_spool_open(struct sdk_spool *spool, const char *directory, const char *log, struct error *error) {
+  *spool = (struct sdk_spool){0};
+  if (directory_make(directory, error) != 0)
+    return ERR_IO;
+  chmod(directory, 0777); /* A server may change its user. */
+  const pid_t pid = fork_helper(&spool->helper, "assay-spool", -1, -1);
+  if (pid == 0) {
+    spool_run(spool->helper.control, directory, log);
+    _exit(0);
+  }
+  if (pid < 0)
+    return error_set_errno(error, ERR_IO, "cannot start a process for %s", directory);
+  spool->directory = realpath(directory, NULL) ?: xstrdup(directory);
+  return 0;
+}
+
+void sdk_spool_close(struct sdk_spool *spool) {
+  if (spool->helper.pid == 0)
+    return;
+  send_number(&spool->helper, 0);
+  /* It may be far behind a flood, at whose end is a failure. */
+  for (int waits = 0; waits < SPOOL_WAITS && await_byte(&spool->helper) < 0; waits++)
+    log_warn("still reading the assertions in %s", spool->directory);
+  kill_and_reap(spool->helper.pid, NULL);
+  close(spool->helper.control);
+  rmdir(spool->directory);
+  free(spool->directory);
+  *spool = (struct sdk_spool){0};
+}
+
 /* ---- Starting ---- */
+
+static int start_spool(struct node_output *output, const char *directory, struct error *error) {
+  char *spool = path_join(directory, SPOOL_NAME), *log = path_join(directory, LOG_NAME);
+  const int status = sdk_spool_open(&output->spool, spool, log, error);
+  free(spool);
+  free(log);
+  return status;
+}
 
 static int start_collector(struct node_output *output, const char *directory, int pipe, struct error *error) {
   char *path = path_join(directory, LOG_NAME);
@@ -140,6 +181,8 @@ int node_output_open(struct node_output *output, const char *directory, char *co
   close(ends[0]);
   if (status == 0 && log_roots)
     status = start_witness(output, directory, log_roots, error);
+  if (status == 0 && log_roots)
+    status = start_spool(output, directory, error);
   if (status != 0) {
     node_output_follow(output, directory, -1);
     node_output_close(output, 0);
@@ -168,6 +211,7 @@ void node_output_follow(struct node_output *output, const char *directory, pid_t
 /* ---- Stopping ---- */
 
 void node_output_close(struct node_output *output, int wait_status) {
+  sdk_spool_close(&output->spool);
   /* The witness writes to the pipe, so it must end first. */
   if (output->witness.pid != 0) {
     send_number(&output->witness, wait_status);

@@ -4,9 +4,10 @@
  *   fatal signals of its children ──────────┐               ▲
  *   panics in its own log files ────────────┼──▶ witness ───┘
  *   what it writes to a file named `log` ───┘
+ *   the files of Antithesis's SDKs ──▶ spool ──▶ the same log
  *
- * The collector and the witness are processes. The caller may therefore block for long without blocking the
- * node, and a slow search of the node's files does not delay the copying. */
+ * The collector, the witness and the spool are processes. The caller may therefore block for long without
+ * blocking the node, and a slow search of the node's files does not delay the copying. */
 #ifndef ASSAY_NEMESIS_OUTPUT_OUTPUT_H
 #define ASSAY_NEMESIS_OUTPUT_OUTPUT_H
 
@@ -19,10 +20,23 @@ struct output_helper {
   int control; /* A socket to it */
 };
 
+/* All zero is a closed spool. */
+struct sdk_spool {
+  struct output_helper helper;
+  char *directory;
+};
+
+/* Creates `directory`, and copies the assertions that SDKs write to any file in it to the file `log`. */
+int sdk_spool_open(struct sdk_spool *spool, const char *directory, const char *log, struct error *error);
+
+/* Returns when all that was written is in the log, and removes the directory. */
+void sdk_spool_close(struct sdk_spool *spool);
+
 /* All zero is a closed output. */
 struct node_output {
   int pipe; /* For the process to write to; open until node_output_follow() */
   struct output_helper collector, witness;
+  struct sdk_spool spool; /* Open if there is a witness */
 };
 
 /* Call this before the process starts. `log_roots` lists the directories besides `directory` in which the

@@ -8,6 +8,7 @@
 #include "harness/campaign/replay/tries.h"
 #include "harness/common/document.h"
 #include "harness/common/stops.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/class.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/store/logs/errors.h"
@@ -57,6 +58,20 @@ static bool finds_log_error(const struct replayed *replayed, const json_t *test)
   return finds;
 }
 
+/* An SDK reports an assertion that is never reached only if the program was instrumented. So the lack of one
+ * proves nothing, unless it was a pattern, or the original had others and this run has none. */
+static bool could_fail_assertion(const struct replayed *replayed, const json_t *result) {
+  const json_t *before = assertions_listed(replayed->violation), *row;
+  const struct class_name class = class_name(replayed->violation);
+  const char *name = class.text + strlen(usual_classes[CHECK_ASSERTION]) + strlen(": ");
+  bool had_others = false;
+  size_t i;
+  if (document_is(situations_find(before, name), "type", "log-never"))
+    return situations_find(assertions_listed(result), name) != NULL;
+  json_array_foreach(before, i, row) had_others |= document_integer(row, "failed", 0) == 0;
+  return !had_others || json_array_size(assertions_listed(result)) > 0;
+}
+
 static bool misses(const json_t *result, const char *situation) {
   return !document_boolean(situations_find(json_object_get(result, "situations"), situation), "reached",
                            true);
@@ -86,6 +101,13 @@ static int check_clean(const struct replayed *replayed, const json_t *result, co
   if (check == CHECK_LOG && !finds_log_error(replayed, test))
     return error_set(gap, ERR_UNAVAILABLE,
                      "its description has no log-errors that matches the original line");
+  if (check == CHECK_ASSERTION && !could_fail_assertion(replayed, result))
+    return error_set(gap, ERR_UNAVAILABLE,
+                     "its system reported no assertions, or its description lacks the log-never that failed");
+  const bool is_of_rule = check == CHECK_HISTORY &&
+                          text_equal(text_of(class_title(replayed->violation).text), text_of(BROKEN_RULE));
+  if (is_of_rule && !json_object_get(test, "check_command"))
+    return error_set(gap, ERR_UNAVAILABLE, "its description has no check");
   if (check == CHECK_REPLICAS && !document_is(result, "replicas", "equal"))
     return error_set(gap, ERR_UNAVAILABLE, "it did not compare the replicas");
   return 0;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "harness/common/document.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/class.h"
 #include "harness/report/history/order.h"
 #include "harness/store/store.h"
@@ -50,6 +51,9 @@ struct violation_time violation_time_of(const struct replayed *replayed) {
   const enum check check = replayed->violation ? class_check(replayed->violation) : CHECK_HISTORY;
   if (check == CHECK_CRASH || check == CHECK_LIVENESS)
     time.first_ms = document_integer(json_array_get(crashes, 0), "at_ms", 0);
+  else if (check == CHECK_ASSERTION)
+    time.first_ms =
+        MAX(0, document_integer(json_array_get(assertions_listed(replayed->violation), 0), "at_ms", 0));
   else if (example)
     time.first_ms = (first_wrong_result_ns(replayed, shown_ns) - began_ns) / NS_PER_MS;
   history_free(example);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "harness/campaign/search/internal.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
 
 static void print_member(FILE *out, const char *label, const json_t *object, const char *member) {
@@ -140,6 +141,7 @@ static void print_coverage(FILE *out, const json_t *summary) {
   const json_t *item;
   size_t i;
   series_print_situations(out, json_object_get(summary, "situations"));
+  assertions_print_series(out, json_object_get(summary, "assertions"));
   print_faults(out, summary);
   crash_points_print(out, json_object_get(summary, CRASH_POINTS));
   print_settings(out, json_object_get(summary, "settings"));
@@ -220,6 +222,8 @@ void search_report(const struct search *search, const json_t *summary) {
               (struct junit_case){search->settings->name, "search", verdict, sentence,
                                   text_of_part(print_coverage, summary)},
               is_verbose);
+  if (!is_verbose)
+    assertions_print_series(search->series.out, json_object_get(summary, "assertions"));
   /* Beside a new finding, anything else would only push that off the screen. */
   if (!is_verbose && !has_new && result_verdict(summary) != RUN_VALID)
     print_inconclusive(search->series.out, summary);

@@ -60,6 +60,7 @@ void strategy_free(struct strategy *strategy) {
   fault_pool_free(&strategy->pool);
   rotation_free(&strategy->rotation);
   turns_free(&strategy->turns);
+  rarities_free(&strategy->rarities);
 }
 
 void planned_run_free(struct planned_run *run) {
@@ -397,8 +398,25 @@ static void take_turns(const struct strategy *strategy, int64_t left_ns, struct 
   run->is_hurried = run->turns != 0 && runs < 3 * waiting;
 }
 
+/* The turns come first, and so does the replacement of an inconclusive run. */
+static bool repeat_rare_run(const struct strategy *strategy, int64_t seed, int64_t left_ns,
+                            struct planned_run *run) {
+  if (strategy_has_turns(strategy) || strategy_needs_replacement(strategy) ||
+      !rarities_draw(&strategy->rarities, run))
+    return false;
+  run->name = "rare";
+  run->turns = 0;
+  run->is_probe = false;
+  run->settings.seed = seed;
+  if (!pacing_has_fixed_load(&run->settings))
+    run->settings.time_ns = load_between(strategy->time_ns, run->settings.time_ns, left_ns);
+  return true;
+}
+
 bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_ns, struct planned_run *run) {
   static const double rates[] = {0, 0, 1000, 500, 200};
+  if (repeat_rare_run(strategy, seed, left_ns, run))
+    return true;
   struct random random;
   random_seed(&random, (uint64_t)seed ^ 0x736561726368);
   *run = (struct planned_run){.settings = *strategy->settings};
@@ -472,6 +490,7 @@ void strategy_reserve(struct strategy *strategy, const struct planned_run *run) 
   strategy->episodes[run->episode].running_ns += run->settings.time_ns;
   strategy->runs++;
   strategy->turns.running |= run->turns;
+  strategy->rarities.repeated_ns += run->rarity ? run->settings.time_ns : 0;
   rotation_count(&strategy->rotation, run->episode, &run->settings, 1);
 }
 
@@ -497,6 +516,8 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   strategy->runs++;
   rotation_record(&strategy->rotation, run->episode, &run->settings, result, is_conclusive);
   turns_record(&strategy->turns, &strategy->pool, run->turns, &run->settings, result);
+  if (!result_is_invalid(result))
+    rarities_record(&strategy->rarities, run, result);
   strategy->pacing.has_waited_in_vain |=
       document_integer(json_object_get(result, "evidence"), "awaited_failover_ms", 0) > 0;
   state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;

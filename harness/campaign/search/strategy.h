@@ -9,6 +9,7 @@
 
 #include "harness/campaign/search/pacing.h"
 #include "harness/campaign/search/pool.h"
+#include "harness/campaign/search/rarities.h"
 #include "harness/campaign/search/rotation.h"
 #include "harness/campaign/search/turns.h"
 #include "harness/campaign/search/variations.h"
@@ -21,6 +22,7 @@ struct strategy {
   struct rotation rotation;
   struct pacing pacing;
   struct turns turns;
+  struct rarities rarities;
   struct episode_state {
     int64_t spent_ns;   /* The sum of its loads; inconclusive ones count twice */
     int64_t running_ns; /* Likewise, of those that have not ended */
@@ -59,8 +61,9 @@ struct planned_run {
   size_t episode;
   const char *name;
   bool has_crash_points, is_probe;
-  unsigned turns;  /* The kinds whose turn it is */
-  bool is_hurried; /* The time is too short for the usual length of its episode, and for trials. */
+  unsigned turns;     /* The kinds whose turn it is */
+  bool is_hurried;    /* The time is too short for the usual length of its episode, and for trials. */
+  const char *rarity; /* The rare assertion for which it repeats another run, or NULL */
   enum variation size, load;
   struct bytes faults, pace, follow_ups;
 };

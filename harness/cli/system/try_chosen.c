@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "harness/check/lenient_model.h"
+#include "harness/check/rules.h"
 #include "harness/cli/system/trial.h"
 #include "harness/settings/settings.h"
 
@@ -200,14 +201,21 @@ static bool judge(struct trial *trial, const struct history *history, const char
       .minimise = true, .initial = model_traits(history->model)->kind == OBJECT_BANK ? total : NULL};
   struct check_result result = {0};
   struct error error;
-  const bool is_checked = model_process_check(&model, history, &options, &result, &error) == 0;
-  const bool is_valid = is_checked && result.verdict == VERDICT_VALID;
+  const struct model_command rules = rules_command_of(system);
+  char judges[80] = "the check";
+  if (history->conventions.consistency.level != CONSISTENCY_RULES)
+    snprintf(judges, sizeof judges, "the model %s%s", system->model,
+             rules.command ? ", with the check," : "");
+  const bool is_checked = check_with_rules(&model, &rules, history, &options, &result, &error) == 0;
+  /* So few calls may leave a check nothing to check. */
+  const bool is_valid =
+      is_checked && (result.verdict == VERDICT_VALID || (rules.command && result.verdict == VERDICT_VACUOUS));
   if (!is_checked) {
     snprintf(trial->failure, sizeof trial->failure, "%s", error.message);
   } else if (is_valid) {
-    printf("right  --  the model %s allows %s\n", system->model, subject);
+    printf("right  --  %s allows %s\n", judges, subject);
   } else {
-    printf("WRONG  --  the model %s does not allow %s: %s\n", system->model, subject, result.explanation);
+    printf("WRONG  --  %s does not allow %s: %s\n", judges, subject, result.explanation);
     trial->wrong++;
   }
   check_result_free(&result);
@@ -245,7 +253,7 @@ void try_chosen(struct trial *trial) {
   const struct choice_request request = {.key = "\"k1\""};
   struct words printed = {0};
   struct error error;
-  if (model_process_declare(&model, &trial->declaration, &error) != 0) {
+  if (model_process_declare(system, &trial->declaration, &error) != 0) {
     snprintf(trial->failure, sizeof trial->failure, "%s", error.message);
     return;
   }

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/process/assertions.h"
 #include "base/process/node_links.h"
 #include "base/process/spawn.h"
 #include "harness/cluster/image/root.h"
@@ -75,6 +76,8 @@ static json_t *environment_of(const struct entering *entering, const struct root
       set(environment, text, (size_t)(equals - text), equals + 1);
   }
   add_own_variables(environment, script);
+  if (getenv(SDK_OUTPUT))
+    set(environment, SDK_OUTPUT, strlen(SDK_OUTPUT), ROOT_SPOOL "/node");
   for (i = 0; i < entering->system->variables.count; i++)
     keep(environment, entering->system->variables.items[i]);
   for (i = 0; i < entering->old.count; i++)

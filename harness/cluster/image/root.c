@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/process/assertions.h"
 #include "base/process/node_links.h"
 #include "harness/common/document.h"
 
@@ -212,7 +213,10 @@ static int mount_shell(struct root *root, struct error *error) {
 
 static int mount_machine(struct root *root, struct error *error) {
   const bool is_node = root->group->nodes > 0;
+  char *spool = xstrdup(getenv(SDK_OUTPUT) ?: "");
+  *(strrchr(spool, '/') ?: spool) = '\0';
   const char *const binds[][2] = {{"/proc", "/proc"},
+                                  {spool, ROOT_SPOOL},
                                   {"/dev", "/dev"},
                                   {"/sys", "/sys"},
                                   {is_node ? getenv("ASSAY_DATA") : NULL, ROOT_DATA},
@@ -228,6 +232,7 @@ static int mount_machine(struct root *root, struct error *error) {
       status = mount_at(root, binds[i][0], binds[i][1], NULL, NULL, error);
   bytes_free(&line);
   free(hostname);
+  free(spool);
   return status;
 }
 

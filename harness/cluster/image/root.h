@@ -11,6 +11,7 @@
  */
 #define ROOT_FOLDER "/assay"
 #define ROOT_DATA "/.assay/data"
+#define ROOT_SPOOL "/.assay/assertions"
 #define ROOT_SHARED "/.assay/shared"
 #define ROOT_LIBRARIES "/.assay/lib"
 #define ROOT_LOADER "/.assay/loader"

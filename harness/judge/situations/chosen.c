@@ -134,8 +134,9 @@ static void add_error(struct census *census, const struct error_list *list, stru
   for (const struct error_count *at = list->items; at < list->items + list->count; at++)
     count += canonical_equal(at->error, declared) ? at->count : 0;
   /* A description's refusals are not checked anyway. */
-  const struct error_count *other =
-      model_is_program(census->evidence->history->model) ? find_misspelling(list, declared, count > 0) : NULL;
+  const bool is_of_model = model_is_program(census->evidence->history->model) &&
+                           census->settings->consistency.level != CONSISTENCY_RULES;
+  const struct error_count *other = is_of_model ? find_misspelling(list, declared, count > 0) : NULL;
   if (other)
     census_add(census, (struct situation_row){count, count + other->count, true, name.text},
                "%s failed with %s, which is not checked, because the model declares %s; use one spelling",
@@ -174,7 +175,8 @@ void count_read_keys(struct census *census) {
 }
 
 void count_strict_model(struct census *census) {
-  if (model_is_program(census->evidence->history->model))
+  if (model_is_program(census->evidence->history->model) &&
+      census->settings->consistency.level != CONSISTENCY_RULES)
     census_add(census, (struct situation_row){!census->evidence->has_lenient_model, 1, true},
                LENIENT_MODEL_ADVICE);
 }

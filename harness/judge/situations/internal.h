@@ -42,6 +42,9 @@ situation_counter count_operations, count_writes, count_exposed_writes, count_ch
 /* chosen.c */
 situation_counter count_chosen_calls, count_declared_errors, count_read_keys, count_strict_model;
 
+/* asserted.c */
+situation_counter count_assertions;
+
 /* faults.c */
 situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,
     count_restart_reads, count_follow_ups, count_disk_data, count_crash_places, count_compactions,

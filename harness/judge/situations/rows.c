@@ -1,6 +1,7 @@
 /* rows.c: searches, describes and adds up the rows of the member "situations". */
 #include <string.h>
 
+#include "harness/judge/assertions.h"
 #include "harness/judge/situations/situations.h"
 
 const struct table_column situation_columns[] = {{"situation", "name"},
@@ -41,16 +42,22 @@ const json_t *situations_first_essential_miss(const json_t *rows) {
 
 void situations_append_missed(struct bytes *text, const char *title, const json_t *rows, bool with_advice) {
   const char *last = NULL;
+  int64_t assertions = 0;
   for (size_t i = 0; i < json_array_size(rows); i++) {
     const json_t *row = json_array_get(rows, i);
     if (!is_missed(row) || (!with_advice && document_boolean(row, "outside_all", false)) ||
         (last && situation_is_within(name_of(row), last)))
       continue;
+    if (situation_is_within(name_of(row), ASSERTION_SITUATION) && ++assertions > ASSERTIONS_NAMED_MAX)
+      continue;
     if (!last)
       bytes_append_format(text, " %s:", title);
-    bytes_append_format(text, "%s %s", last ? "," : "", name_of(row));
+    bytes_append_format(text, "%s %s", last ? "," : "", shown(name_of(row)));
     last = name_of(row);
   }
+  if (assertions > ASSERTIONS_NAMED_MAX)
+    bytes_append_format(text, ", and %s",
+                        quantity_of(assertions - ASSERTIONS_NAMED_MAX, "more assertion").text);
   if (last)
     bytes_append_format(text, ".");
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/judge/assertions.h"
 #include "harness/judge/situations/internal.h"
 #include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/requested.h"
@@ -82,6 +83,8 @@ static const struct situation {
     {"torn-write", "writes of which a power loss kept only a part", count_torn_writes, FAULTS},
     {"torn-sync", "files with a write that was torn during their sync", count_torn_syncs, FAULTS},
     {"failed-sync-loss", "power losses of a node after a failed sync", count_failed_sync_losses, FAULTS},
+    {ASSERTION_SITUATION, "times that the system reported reaching its own assertion", count_assertions, 0,
+     NAME_PART},
     {"overlap", "overlaps with a write on one key", count_overlaps, CLIENTS},
 };
 
@@ -150,7 +153,7 @@ static const char *obstacle_to(const struct situation *situation, const struct s
 
 void census_add(struct census *census, struct situation_row row, const char *format, ...) {
   assert(census->name && row.count >= 0);
-  char name[128], reason[3000];
+  char name[320], reason[3000];
   snprintf(name, sizeof name, "%s%s%s", census->name, row.part ? ":" : "", row.part ?: "");
   if (situations_find(census->rows, name))
     return;
@@ -187,6 +190,13 @@ void census_add_required(struct census *census, const char *situation, const cha
   }
 }
 
+static const char *reason_of_absence(const struct situation *situation) {
+  if (situation->count == count_assertions)
+    return "no node or client has declared or reached such an assertion, and the description has no log-sometimes of that name";
+  return situation->part == NAME_PART ? "the run has no function or declared error of that name"
+                                      : "the run's faults and nodes gave it no chance";
+}
+
 json_t *situations_count(const struct run_evidence *evidence) {
   struct census census = {evidence, evidence->settings, .strict = &evidence->settings->strict,
                           .rows = json_array()};
@@ -200,9 +210,7 @@ json_t *situations_count(const struct run_evidence *evidence) {
     if (at->count && !obstacle_to(at, evidence->settings))
       at->count(&census);
     if (at->name)
-      census_add_required(&census, at->name,
-                          at->part == NAME_PART ? "the run has no function or declared error of that name"
-                                                : "the run's faults and nodes gave it no chance");
+      census_add_required(&census, at->name, reason_of_absence(at));
   }
   words_free(&census.required);
   return census.rows;
@@ -301,6 +309,9 @@ void situations_add_shape_names(const struct shapes *shapes, struct words *names
 
 static int check_name(const struct settings *settings, const struct words *shapes, const char *name,
                       struct error *error) {
+  if (situation_is_within(name, ASSERTION_SITUATION) && strcmp(assertion_word(name).text, name) != 0)
+    return error_set(error, ERR_BAD_INPUT, "--require: write the name with hyphens, as %s",
+                     shell_word(assertion_word(name).text));
   for (const struct situation *at = situations; at < situations + ARRAY_SIZE(situations); at++) {
     if (!is_row_of(at, name, settings))
       continue;
@@ -320,10 +331,12 @@ static int check_name(const struct settings *settings, const struct words *shape
     bytes_append_format(&list, "%s%s", i > 0 ? ", " : "", known.items[i]);
   }
   if (!is_known)
-    error_set(error, ERR_BAD_INPUT,
-              "--require: this run has no situation '%.60s' (docs/reference/situations.md); use %s%s",
-              shown(name), may_use_model(settings, true) ? "call:FUNCTION, error:NAME, " : "",
-              (const char *)list.data);
+    error_set(
+        error, ERR_BAD_INPUT,
+        "--require: this run has no situation '%.60s' (docs/reference/situations.md); use " ASSERTION_SITUATION
+        ":NAME, %s%s",
+        shown(name), may_use_model(settings, true) ? "call:FUNCTION, error:NAME, " : "",
+        (const char *)list.data);
   bytes_free(&list);
   words_free(&known);
   return is_known ? 0 : ERR_BAD_INPUT;
@@ -343,7 +356,8 @@ int situations_check_required(const struct settings *settings, const struct word
  * does not matter. */
 static bool is_gap_name(const char *name, const struct words *known) {
   const char *colon = strrchr(name, ':');
-  if (text_begins(text_of(name), text_of("call:")) || text_begins(text_of(name), text_of("error:")))
+  if (text_begins(text_of(name), text_of("call:")) || text_begins(text_of(name), text_of("error:")) ||
+      text_begins(text_of(name), text_of(ASSERTION_SITUATION ":")))
     return true;
   if (words_have(known, name) || !colon)
     return words_have(known, name);

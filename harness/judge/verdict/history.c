@@ -46,8 +46,10 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
         entry, "Split brain: n%d and n%d both served as primary · ",
         (int)document_integer(json_array_get(both, 0) ?: json_object_get(story, "answer"), "node", 0),
         (int)document_integer(json_array_get(both, 1) ?: json_object_get(story, "rival"), "node", 0));
-  entry_append(entry, "Not %s: ", consistency_phrase(evidence->settings->consistency).text);
-  if (consistency_is_invariant(check->consistency))
+  const bool is_rule = anomaly_is_rule(check->anomaly);
+  entry_append(entry, "Not %s: ",
+               consistency_phrase(is_rule ? check->consistency : evidence->settings->consistency).text);
+  if (consistency_is_invariant(check->consistency) && !is_rule)
     entry_append(entry, "%s among the %s checked operations", check->anomaly, checked);
   else if (anomaly)
     entry_append(entry, "%s among the %s checked operations", anomaly_title(anomaly, check->phenomenon).text,
@@ -70,10 +72,18 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
     entry_say(entry, "%s", check->weaker.findings);
 }
 
-/* The other classes that a user's model has given, each on another key. */
+/* The other classes that a user's model has given, each on another key, and those of the check. */
 static void add_other_classes(const struct survey *survey, struct judgement *judgement) {
   for (uint32_t i = 1; i < survey->count; i++) {
     const struct anomaly_kind *kind = &survey->kinds[i];
+    if (anomaly_is_rule(kind->anomaly)) {
+      entry_say(add_violation(judgement, class_with(BROKEN_RULE, kind->phenomenon).text,
+                              "The check also finds a %s, %s; assay explain shows one.",
+                              anomaly_title(kind->anomaly, kind->phenomenon).text,
+                              quantity_of(kind->count, "time").text),
+                "%s", kind->explanation);
+      continue;
+    }
     const struct class_name class = class_with(usual_classes[CHECK_HISTORY], kind->phenomenon ?: "");
     add_violation(judgement, class.text, "The model also finds a %s on %s; assay explain shows one.",
                   anomaly_title(kind->anomaly ?: "violation without a class", kind->phenomenon).text,
@@ -155,7 +165,9 @@ static void describe_pass(const struct run_evidence *evidence, bool is_lead, str
     entry_append(entry, "the final read found no loss, but other reads were not checked");
   else if (consistency_is_invariant(level))
     entry_append(entry, "no violation among %s operations%s", COUNT_TEXT(checked),
-                 level.level == CONSISTENCY_LOG ? "" : ", whose order was not checked");
+                 level.level == CONSISTENCY_LOG || level.level == CONSISTENCY_RULES
+                     ? ""
+                     : ", whose order was not checked");
   else
     entry_append(entry, "one order%s of all %s checked operations explains every answer",
                  consistency_has_sessions(level) ? " per key" : "", COUNT_TEXT(checked));
@@ -174,6 +186,8 @@ bool judge_pass(const struct run_evidence *evidence, struct judgement *judgement
   struct entry *entry = judgement_add(judgement, IS_HELD, NULL);
   describe_pass(evidence, is_lead, entry);
   entry_say(entry, "%s", check->weaker.findings ?: "");
+  if (evidence->settings->cluster.system->check && evidence->settings->consistency.level != CONSISTENCY_RULES)
+    entry_say(entry, "The check found no broken rule.");
   return false;
 }
 

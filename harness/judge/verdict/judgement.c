@@ -6,9 +6,9 @@
 #include "harness/common/document.h"
 
 const char *const status_names[] = {"violated", "undecided", "not exercised", "caveat", "held"};
-const char *const check_names[] = {"harness", "completion", "history", "data",      "final-read", "replicas",
-                                   "ids",     "members",    "leaders", "liveness",  "crash",      "log",
-                                   "calm",    "probe",      "feature", "situations"};
+const char *const check_names[] = {"harness", "completion", "history", "data",       "final-read", "replicas",
+                                   "ids",     "members",    "leaders", "liveness",   "crash",      "log",
+                                   "calm",    "probe",      "feature", "situations", "assertion"};
 const char *const usual_classes[CHECKS] = {[CHECK_HISTORY] = "inconsistent responses",
                                            [CHECK_DATA] = "damaged file data",
                                            [CHECK_FINAL_READ] = CLASS_LOST,
@@ -21,7 +21,8 @@ const char *const usual_classes[CHECKS] = {[CHECK_HISTORY] = "inconsistent respo
                                            [CHECK_LOG] = "log error",
                                            [CHECK_CALM] = "missed availability bound",
                                            [CHECK_PROBE] = "failed probe",
-                                           [CHECK_FEATURE] = "broken feature"};
+                                           [CHECK_FEATURE] = "broken feature",
+                                           [CHECK_ASSERTION] = "failed assertion"};
 
 const char *class_message(const char *class) {
   if (strcmp(class, usual_classes[CHECK_LOG]) == 0)

@@ -2,6 +2,7 @@
 #include "base/process/panics.h"
 #include "harness/check/explanation.h"
 #include "harness/check/losses/losses.h"
+#include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/crashes.h"
@@ -64,6 +65,8 @@ static bool shows_only_staleness(const json_t *result) {
 }
 
 struct class_name class_of_history(const json_t *result) {
+  if (anomaly_is_rule(document_string(result, "anomaly", NULL)))
+    return class_with(BROKEN_RULE, document_string(result, "phenomenon", ""));
   if (shows_loss(result))
     return class_with(CLASS_LOST, "");
   if (shows_only_staleness(result))
@@ -280,7 +283,7 @@ bool judge_bounds(const struct run_evidence *evidence, struct judgement *judgeme
 /* A missed group, such as failover, stands for its parts. */
 bool judge_situations(const struct run_evidence *evidence, struct judgement *judgement) {
   const json_t *rows = json_object_get(evidence->result, "situations"), *row, *group = NULL;
-  size_t i;
+  size_t i, assertions = 0;
   json_array_foreach(rows, i, row) {
     const char *name = document_string(row, "name", ""), *reason = document_string(row, "reason", "");
     const bool is_essential = document_boolean(row, "essential", false);
@@ -289,6 +292,9 @@ bool judge_situations(const struct run_evidence *evidence, struct judgement *jud
          is_essential <= document_boolean(group, "essential", false)))
       continue;
     group = row;
+    if (!is_essential && situation_is_within(name, ASSERTION_SITUATION) &&
+        ++assertions > ASSERTIONS_NAMED_MAX)
+      continue;
     struct entry *entry = judgement_add(judgement, IS_UNEXERCISED, name);
     if (document_boolean(row, "required", false))
       entry_append(entry, "%s is required and was not exercised: ", name);

@@ -102,6 +102,7 @@ static void add_check(json_t *result, const struct run_evidence *evidence) {
                                 "components", (json_int_t)counters->components, "unknown_dropped",
                                 (json_int_t)counters->unknown_dropped, "unknown_promoted",
                                 (json_int_t)counters->unknown_promoted));
+  json_object_set_new(result, "other_classes", checked_other_classes(check));
   if (check->counterexample)
     add_counterexample(result, check->counterexample);
 }
@@ -201,6 +202,8 @@ static void add_findings(json_t *result, const struct run_evidence *evidence) {
     json_object_set(result, "crashes", evidence->crashes);
   if (evidence->log_errors)
     json_object_set(result, "log_errors", evidence->log_errors);
+  if (evidence->assertions)
+    json_object_set(result, "assertions", evidence->assertions);
   if (evidence->strength) {
     json_t *strength = strength_json(evidence->strength);
     json_object_set_new(strength, "all_nodes_responded",

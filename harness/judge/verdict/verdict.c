@@ -145,6 +145,7 @@ static const struct row {
     {CHECK_IDS, judge_ids},
     {CHECK_MEMBERS, judge_membership},
     {CHECK_LEADERS, judge_leaders, "No group had two leaders in one term."},
+    {CHECK_ASSERTION, judge_assertions, "No assertion failed."},
     {CHECK_LIVENESS, judge_recovery},
     {CHECK_CRASH, judge_crashes, "No node crashed."},
     {CHECK_LIVENESS, judge_lag, "The system served without faults at the end."},

@@ -30,6 +30,7 @@ struct run_evidence {
   /* Each of the next three fields is NULL if it was not determined. */
   json_t *crashes, *log_errors; /* from crashes.h and harness/store/logs/errors.h */
   json_t *losses;               /* from losses_count() */
+  json_t *assertions;           /* from log_assertions_find(); NULL if the system has none */
   double parse_seconds, count_seconds;
   const char *error; /* error during the analysis; NULL if none */
   json_t *result;    /* the members of result.json, while verdict_result() applies the checks */

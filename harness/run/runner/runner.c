@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "base/process/assertions.h"
 #include "base/process/sockets.h"
 #include "harness/cluster/described/supervisor.h"
 #include "harness/cluster/owner.h"
@@ -20,6 +21,7 @@
 #include "harness/judge/verdict/requested.h"
 #include "harness/run/runner/internal.h"
 #include "harness/store/store.h"
+#include "nemesis/output/output.h"
 #include "workloads/workloads.h"
 
 #define READY_TIMEOUT_NS (60 * NS_PER_S)
@@ -643,6 +645,21 @@ static bool was_a_child_killed(const struct runner *runner) {
   return runner->nemesis.term_signal != 0;
 }
 
+/* The clients inherit the directory. A node's assertions go into its own log. */
+static int watch_client_assertions(const struct runner_plan *plan, struct sdk_spool *spool,
+                                   struct error *error) {
+  if (plan->settings->cluster.system->traits.is_self_contained)
+    return 0;
+  char *directory = path_join(plan->run, "logs/.assertions"),
+       *log = path_join(plan->run, STORE_CLIENT_ASSERTIONS);
+  const int status = sdk_spool_open(spool, directory, log, error);
+  if (status == 0)
+    setenv(CLIENT_SPOOL, spool->directory, 1);
+  free(directory);
+  free(log);
+  return status;
+}
+
 int runner_main(void *context) {
   struct runner runner = {.plan = context, .began_ns = time_monotonic_ns()};
   struct runner_outcome *outcome = runner.plan->outcome;
@@ -668,9 +685,15 @@ int runner_main(void *context) {
   uv_signal_start(&runner.terminate, on_signal, SIGTERM);
   uv_timer_start(&runner.tick, on_tick, TICK_MS, TICK_MS);
   runner_set_deadline(&runner, ready_timeout_ns(&runner));
+  struct sdk_spool spool = {0};
+  struct error error = {0};
+  const int spool_status = watch_client_assertions(runner.plan, &spool, &error);
   runner_start_nemesis(&runner);
+  if (spool_status != 0)
+    runner_fail(&runner, "%s", error.message);
   check_machine(&runner);
   uv_run(&runner.loop, UV_RUN_DEFAULT);
+  sdk_spool_close(&spool);
   uv_loop_close(&runner.loop);
   live_close(&runner.live);
   if (!runner.failed)

@@ -6,9 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/process/assertions.h"
 #include "base/secrets/secrets.h"
 #include "harness/common/document.h"
 #include "harness/store/logs/message.h"
+#include "harness/store/logs/reading.h"
 #include "nemesis/nemesis.h"
 
 #define VARIANTS_MAX 20 /* Further messages that differ only in a name are listed as one pattern. */
@@ -70,20 +72,14 @@ const char *log_error_line(const json_t *node, const char *message) {
 
 /* ---- Reading a log ---- */
 
-struct log_reader {
-  FILE *file;
-  char *line;
-  size_t capacity;
-};
-
-static bool read_line(struct log_reader *log) {
-  ssize_t length = getline(&log->line, &log->capacity, log->file);
-  while (length > 0 && (log->line[length - 1] == '\n' || log->line[length - 1] == '\r'))
-    log->line[--length] = '\0';
-  for (ssize_t i = 0; i < length; i++)
-    if (log->line[i] == '\0')
-      log->line[i] = ' ';
-  return length >= 0;
+/* Leaves out what an SDK of assertions has added. */
+static bool read_line(struct log_lines *log) {
+  if (!log_lines_next(log))
+    return false;
+  char *added = assertion_text_in(log->line);
+  if (added)
+    *added = '\0';
+  return true;
 }
 
 static bool names_exception(const char *line) {
@@ -95,7 +91,7 @@ static bool names_exception(const char *line) {
 /* Python's tracebacks, Rust's panics, Redis's assertions and Java's loggers state the error on a later line.
  * Appends that line.
  */
-static void append_cause(struct log_reader *log, struct bytes *text) {
+static void append_cause(struct log_lines *log, struct bytes *text) {
   const off_t position = ftello(log->file);
   const bool is_announced = strstr(log->line, "Traceback (") || strstr(log->line, "ASSERTION FAILED ===") ||
                             fnmatch("*panicked at *:", log->line, 0) == 0;
@@ -109,7 +105,7 @@ static void append_cause(struct log_reader *log, struct bytes *text) {
   fseeko(log->file, position, SEEK_SET); // NOLINT(clang-analyzer-unix.Malloc): search_log() frees the line
 }
 
-static void take_match(struct log_reader *log, size_t match, json_t *node) {
+static void take_match(struct log_lines *log, size_t match, json_t *node) {
   char line[LINE_SHOWN_MAX + 1];
   mask_text(log->line, strlen(log->line), MASK_LOG);
   const struct log_message words = log_words_of(log->line + match);
@@ -128,7 +124,7 @@ static void take_match(struct log_reader *log, size_t match, json_t *node) {
 }
 
 static int search_log(const char *path, const regex_t *pattern, json_t *node, struct error *error) {
-  struct log_reader log = {fopen(path, "re")};
+  struct log_lines log = {fopen(path, "re")};
   if (!log.file)
     return errno == ENOENT ? 0 : error_set_errno(error, ERR_IO, "cannot open %s", path);
   regmatch_t match;

@@ -9,7 +9,7 @@
 #include "harness/common/document.h"
 #include "harness/store/logs/excerpts.h"
 #include "harness/store/logs/message.h"
-#include "harness/store/store.h"
+#include "harness/store/logs/reading.h"
 #include "nemesis/nemesis.h"
 
 /* The runtime, a shell and Assay may each report one crash, within this time. */
@@ -18,25 +18,9 @@
 #define AT_ONCE_MAX 20
 
 struct reading {
-  int number; /* Of the node, from 1 */
+  struct log_clock clock;
   json_t *found;
-  FILE *sizes;           /* STORE_LOG_SIZES, or NULL */
-  int64_t size, size_ns; /* The last line that was read from it */
 };
-
-/* Returns the first recorded time at which the log had grown past the offset, or 0. Offsets must not
- * decrease. */
-static int64_t time_of(struct reading *reading, int64_t offset) {
-  char line[512];
-  while (reading->size <= offset && reading->sizes && fgets(line, sizeof line, reading->sizes)) {
-    json_t *mark = json_loads(line, 0, NULL);
-    const json_t *size = json_array_get(json_object_get(mark, "bytes"), (size_t)reading->number - 1);
-    reading->size = json_integer_value(size);
-    reading->size_ns = document_integer(mark, "time_ns", 0);
-    json_decref(mark);
-  }
-  return reading->size > offset ? reading->size_ns : 0;
-}
 
 static bool is_same_message(const json_t *one, const json_t *other) {
   return strcmp(log_message_of(document_string(one, "line", ""), 0).text,
@@ -64,9 +48,9 @@ static void add_if_new(json_t *found, json_t *panic) {
 
 static void on_panic(void *context, const struct panic *panic) {
   struct reading *reading = context;
-  json_t *entry =
-      json_pack("{s:o, s:I, s:I}", "node", json_sprintf("n%d", reading->number), "offset",
-                (json_int_t)panic->offset, "time_ns", (json_int_t)time_of(reading, panic->offset));
+  json_t *entry = json_pack("{s:o, s:I, s:I}", "node", json_sprintf("n%d", reading->clock.node), "offset",
+                            (json_int_t)panic->offset, "time_ns",
+                            (json_int_t)log_clock_time_ns(&reading->clock, panic->offset));
   char line[PANIC_LINE_SIZE];
   switch (panic->kind) {
   case PANIC_MESSAGE:
@@ -95,13 +79,11 @@ json_t *log_panics_find(const char *run) {
     const int log = log_excerpt_open(run, name);
     if (log < 0)
       continue;
-    const int sizes = log_excerpt_open(run, STORE_LOG_SIZES);
-    struct reading reading = {number, json_array(), sizes >= 0 ? fdopen(sizes, "r") : NULL};
+    struct reading reading = {log_clock_open(run, number), json_array()};
     panics_search(&(struct panic_search){log, .is_final = true, .found = on_panic, .context = &reading});
     json_array_extend(all, reading.found);
     json_decref(reading.found);
-    if (reading.sizes)
-      fclose(reading.sizes);
+    log_clock_close(&reading.clock);
     close(log);
   }
   return all;

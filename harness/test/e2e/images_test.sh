@@ -62,6 +62,8 @@ describe 'nodes 1' 'variables MAPPED' 'volume data:/wal'
 MAPPED=/table expect 2 'missed them: /table \(1' under disk-power-loss-all --strict
 MAPPED=/wal/first expect 0 '' under kill-all --strict
 seen n1 '.files["/data/first"] == "from the image\n"'
+describe 'nodes 1' 'variables ASSERTS'
+ASSERTS=yes expect 1 'Failed assertion: "in an image", in n1' under disk-power-loss-all
 describe 'nodes 1' 'synced-start no'
 expect 1 'cannot restart' under disk-power-loss-all --live-within 3s
 describe 'role db' 'after first' 'task first' 'start exit 7'

@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 #include <sys/stat.h>
 
+#include "base/process/assertions.h"
 #include "base/process/panics.h"
 #include "nemesis/cluster/node.h"
 #include "nemesis/test/inside.h"
@@ -102,4 +103,53 @@ Test(output, a_fatal_signal_below_a_silent_parent_is_logged) {
       "while os.path.getsize(\"log\") == 0: time.sleep(0.01)'");
   cr_expect_eq(count_in_log(LOGGED_SIGNAL "signal 7 "), 1);
   cr_expect_eq(count_in_log(LOGGED_SIGNAL), 1);
+}
+
+/* ---- Assertions ---- */
+
+/* Defines `say ID TYPE MUST_HIT HIT CONDITION`, which prints a line as an SDK does. */
+#define SAY                                                                                                          \
+  "out=$ANTITHESIS_SDK_LOCAL_OUTPUT; say() { printf '{\"antithesis_assert\": {\"id\":\"%s\",\"assert_type\":\"%s\"," \
+  "\"must_hit\":%s,\"hit\":%s,\"condition\":%s,\"details\":{\"n\":18446744073709551615}}}\\n' \"$@\"; }; "
+
+Test(output, each_type_of_assertion_has_its_state) {
+  run(SAY
+      "{ say a always true true false; say b always true true true; say c always true false false;"
+      "say d sometimes true true false; say e sometimes true true true; say f reachability true true true;"
+      "say g reachability false true false; say h reachability false false false; echo '{\"antithesis_sdk\":{}}';"
+      "say 'Go application under test compiled with CGO enabled' always true true false; } >$out");
+  static const char *const expected[][2] = {{"a", "failed"},   {"b", "reached"}, {"c", "declared"},
+                                            {"d", "declared"}, {"e", "reached"}, {"f", "reached"},
+                                            {"g", "failed"},   {"h", "declared"}};
+  for (size_t i = 0; i < ARRAY_SIZE(expected); i++) {
+    char record[64];
+    snprintf(record, sizeof record, "\"state\":\"%s\",\"name\":\"%s\"", expected[i][1], expected[i][0]);
+    cr_expect_eq(count_in_log(record), 1, "%s", record);
+  }
+  cr_expect_eq(count_in_log(LOGGED_ASSERTION), ARRAY_SIZE(expected));
+  cr_expect_eq(count_in_log("18446744073709551615"), 2);
+}
+
+Test(output, a_second_writer_and_a_kill_erase_no_assertion) {
+  run(SAY
+      "taken() { while [ -e $out ]; do sleep 0.01; done; }; exec 3>$out; say early always true true false >&3; taken;"
+      "say second always true true false >$out; taken; : >$out; say late always true true false | tr -d '\\n' >&3;"
+      "kill -KILL $$");
+  cr_expect_eq(count_in_log("\"failed\""), 3);
+}
+
+Test(output, a_flood_of_assertions_is_bounded_and_hides_no_failure) {
+  run(SAY
+      "{ yes \"$(say same sometimes true true true)\" | head -n 100000; "
+      "seq 6000 | while read -r i; do say $i sometimes true true true; done; say last always true true false; } >>$out");
+  cr_expect_eq(count_in_log("\"reached\""), 5000);
+  cr_expect_eq(count_in_log("\"truncated\""), 1);
+  cr_expect_eq(count_in_log("\"failed\",\"name\":\"last\""), 1);
+}
+
+Test(output, a_malformed_assertion_is_reported_unless_a_kill_cut_it) {
+  run(SAY "say cut always true true false | head -c 40 >$out");
+  cr_expect_eq(count_in_log(LOGGED_ASSERTION), 0);
+  run(SAY "say wrong always true true False >$out");
+  cr_expect_eq(count_in_log("\"unreadable\""), 1);
 }

@@ -352,3 +352,31 @@ Test(strategy, two_thirds_of_a_long_search_are_under_load) {
     cr_expect_geq(3 * load_ns, 2 * total_ns, "with %d s of overhead", (int)(overhead_ns / NS_PER_S));
   }
 }
+
+/* Returns how many of 120 runs have a pause, if only those reach the assertion `reached`. */
+static int count_pauses(const char *reached) {
+  int pauses = 0;
+  settings.nemesis = "kill,partition,pause,link,clock,disk-power-loss-all";
+  settings.nemesis_given = true;
+  begin(1);
+  for (int64_t seed = 0; seed < 120; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    cr_assert_eq(run.settings.seed, seed);
+    const bool has_pause = strstr(run.settings.nemesis, "pause") != NULL;
+    pauses += has_pause;
+    strategy_reserve(&strategy, &run);
+    strategy_release(&strategy, &run);
+    record(&run, json_pack("{s:s, s:[{s:s, s:b}], s:{s:[{s:s, s:i}, {s:s, s:i}]}}", "verdict", "valid",
+                           "situations", "name", "failover:partition", "reached", true, "assertions", "list",
+                           "name", "common", "reached", 1, "name", reached, "reached", has_pause));
+  }
+  return pauses;
+}
+
+Test(strategy, the_faults_that_reach_a_rare_assertion_get_more_runs_but_not_all) {
+  const int usual = count_pauses("common"), guided = count_pauses("rare");
+  cr_expect_gt(usual, 0);
+  cr_expect_gt(guided, usual + 10, "%d against %d", guided, usual);
+  cr_expect_lt(guided, 60);
+}

@@ -18,6 +18,9 @@ seen = {"uid": os.getuid(), "gid": os.getgid(), "directory": os.getcwd(), "host"
 print("seen", json.dumps(seen), flush=True)
 if not os.path.exists("/data/id"):  # Like myid of ZooKeeper, it is written once and not synced.
     Path("/data/id").write_text("1")
+    if "ASSERTS" in os.environ:
+        failure = {"id": "in an image", "assert_type": "always", "hit": True, "must_hit": True, "condition": False}
+        Path(os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"]).write_text(json.dumps({"antithesis_assert": failure}) + "\n")
 assert Path("/data/id").read_text() == "1"
 if "MAPPED" in os.environ and os.fork() == 0:
     with open(os.environ["MAPPED"], "w+b") as file:

@@ -1,0 +1,5 @@
+module planted
+
+go 1.27
+
+require github.com/antithesishq/antithesis-sdk-go v0.9.0
