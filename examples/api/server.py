@@ -18,6 +18,7 @@ one_at_a_time = threading.Lock()
 database = sqlite3.connect(os.environ["DATA"] + "/notes.db", check_same_thread=False, isolation_level=None)
 database.executescript("""PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
                           CREATE TABLE IF NOT EXISTS notes (folder, id, version, text, PRIMARY KEY (folder, id))""")
+print("recovered", database.execute("SELECT count(*) FROM notes").fetchone()[0], "notes", flush=True)
 
 
 def notes_in(folder: str) -> dict[str, dict[str, Any]]:
