@@ -7,7 +7,7 @@ target_sources(assay-check PRIVATE
   etcd/etcd.c etcd/facts.c naming/cells.c naming/items.c naming/lock.c naming/naming.c naming/text.c
   naming/entries.c posix/cache.c posix/decode.c posix/posix.c posix/trace.c
   models/at_least_once_queue.c models/key_value.c models/lock.c models/queue.c models/register.c models/set.c models/stack.c models/takers.c
-  models/counter.c program.c program_protocol.c models/stored_value.c models/versioned_key_value.c models/unordered_queue.c models/versioned_register.c)
+  models/counter.c forecast.c program.c program_protocol.c models/stored_value.c models/versioned_key_value.c models/unordered_queue.c models/versioned_register.c)
 target_sources(assay-check PRIVATE
   registers/accesses.c registers/failures.c registers/graph.c registers/moves.c registers/pieces.c registers/position.c
   registers/search.c registers/supply.c registers/versions.c registers/zones.c

@@ -154,6 +154,11 @@ struct rejection {
   const char *class; /* Lives as long as the process. NULL if the model does not say. */
 };
 
+struct forecast;
+
+/* How often a call changes a state that allows it. */
+enum change_guess { CHANGES_SELDOM, CHANGES_MOSTLY, CHANGES_ALWAYS };
+
 struct object_model {
   /* The name and the functions. If there is no list, functions have EFFECT_ANY and are numbered in order of
    * appearance. */
@@ -216,13 +221,14 @@ struct object_model {
   /* Applies a call to the state. Returns false if the call's result is impossible in this state; the search
    * then rolls back any changes. A call of unknown outcome takes effect as it would in this state. */
   bool (*apply)(struct object_state *state, const struct call *call);
-  /* For a model whose apply() is slow: announces the calls that the search is about to try in this state, as
-   * indices in `calls`. Optional. */
-  void (*foresee)(const struct object_state *state, const struct call *calls, const uint32_t *indices,
-                  uint32_t count);
-  /* Returns true if the call probably changes any state that allows it, so that the search need not try it in
-   * every state. A wrong guess only costs time. Optional. */
-  bool (*seems_to_change)(const struct object_model *model, const struct call *call);
+  /* For a model that must ask another program: returns false if apply() would have to wait. Optional. */
+  bool (*has_answer)(const struct object_state *state, const struct call *call);
+  /* Gets the answers to a forecast that begins in this state. Required with has_answer(). */
+  void (*foresee)(const struct object_state *state, const struct forecast *forecast);
+  bool follows_changes; /* True if foresee() can use the steps that follow another. */
+  /* Guesses from the earlier answers. A wrong guess only costs time. Optional, but required with
+   * has_answer(). */
+  enum change_guess (*guess_change)(const struct object_model *model, const struct call *call);
   /* Explains a simple contradiction among calls that have no linearization (explain.h). Optional. */
   bool (*explain)(struct reason *reason);
   /* Appends the state as an initial value. Required for CONTENTS_STATE. */

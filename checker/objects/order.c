@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "checker/common/records.h"
+#include "checker/objects/forecast.h"
 
 /* ---- Visited configurations ---- */
 
@@ -47,10 +48,12 @@ static bool seen_add(struct seen_states *seen, struct hash key) {
 /* ---- The search ---- */
 
 #define NOTHING UINT32_MAX
-#define LOOKAHEAD_CALLS 16u      /* Calls after the pending ones that are tested with is_outdated() */
-#define FORESEEN_CALLS 64u       /* The most that foresee() announces at once */
-#define FORESEEN_COMPLETIONS 16u /* How far it looks for the next change */
-#define STALLED_BRIEFLY 2u       /* States without progress after which it expects alternatives to be tried */
+#define LOOKAHEAD_CALLS 16u /* Calls after the pending ones that are tested with is_outdated() */
+/* For forecasts: the states without progress after which the search counts as stalled, and how many changes
+ * they look ahead before and after that. */
+#define STALLED_BRIEFLY 2u
+#define DEPTH_AHEAD 4u
+#define DEPTH_STALLED 1u
 /* The stall limits of a timely pass and of the relaxed pass. */
 #define STALLED_STATES 50000u
 #define STALLED_STATES_PER_CALL 2000u
@@ -169,10 +172,41 @@ static bool must_wait(const struct order_search *search, uint32_t call) {
          calls[call - 1].complete != NO_EVENT && !search->is_placed[call - 1];
 }
 
+/* Returns true for a call that is not tested for being a no-op. The search branches on it instead. */
+static bool is_left_untested(const struct order_search *search, uint32_t call) {
+  const struct object_model *model = search->model;
+  return model->guess_change && model->guess_change(model, &search->part->calls[call]) == CHANGES_ALWAYS;
+}
+
+/* Has the model answer the call, together with those that will probably follow. */
+static void foresee(const struct order_search *search, uint32_t wanted) {
+  const struct call *calls = search->part->calls;
+  struct outlook outlook = {.is_stalled = search->stalled >= STALLED_BRIEFLY,
+                            .limit = calls[search->due[MAX(search->furthest, search->now.due)]].complete};
+  if (search->model->follows_changes)
+    outlook.depth = outlook.is_stalled ? DEPTH_STALLED : DEPTH_AHEAD;
+  for (uint32_t call = search->links[search->definite].next;
+       call != search->definite && outlook.count < FORECAST_CALLS; call = search->links[call].next) {
+    if (search->is_noop[call])
+      continue;
+    const enum change_guess guess = search->model->guess_change(search->model, &calls[call]);
+    outlook.changes |= (uint32_t)(guess != CHANGES_SELDOM) << outlook.count;
+    outlook.untested |= (uint32_t)(guess == CHANGES_ALWAYS) << outlook.count;
+    outlook.calls[outlook.count++] = &calls[call];
+  }
+  struct forecast forecast;
+  forecast.count = 0;
+  forecast_add(&forecast, &calls[wanted], 0);
+  forecast_extend(&forecast, &outlook);
+  search->model->foresee(&search->state, &forecast);
+}
+
 static enum call_fit apply(struct order_search *search, uint32_t call) {
   const size_t mark = search->state.undo.bytes.size;
   if (must_wait(search, call))
     return FIT_NOT;
+  if (search->model->has_answer && !search->model->has_answer(&search->state, &search->part->calls[call]))
+    foresee(search, call);
   if (search->model->apply(&search->state, &search->part->calls[call]))
     return search->state.undo.bytes.size > mark ? FIT_CHANGE : FIT_NO_CHANGE;
   state_roll_back(&search->state, mark);
@@ -183,45 +217,11 @@ static uint32_t own_call(const struct order_search *search) {
   return search->due[search->now.due];
 }
 
-/* Returns true for a call that is not tested for being a no-op. The search branches on it instead. */
-static bool is_left_untested(const struct order_search *search, uint32_t call) {
-  const struct object_model *model = search->model;
-  return model->seems_to_change && model->seems_to_change(model, &search->part->calls[call]);
-}
-
-/* Returns the call at whose completion the state will probably change or the search will backtrack. */
-static uint32_t next_obstacle(const struct order_search *search) {
-  uint32_t last = MIN(search->due_count - 1, search->now.due + FORESEEN_COMPLETIONS);
-  if (search->stalled >= STALLED_BRIEFLY)
-    last = MIN(last, MAX(search->furthest, search->now.due));
-  uint32_t due = search->now.due;
-  while (due < last && (search->is_placed[search->due[due]] || !is_left_untested(search, search->due[due])))
-    due++;
-  return search->due[due];
-}
-
-/* Announces the calls from `first` on that the search will probably try in this state, and returns the event
- * before which they begin. It tries other changes than the due one only when it is stalled. */
-static uint32_t foresee(struct order_search *search, uint32_t first) {
-  const struct call *calls = search->part->calls;
-  const uint32_t obstacle = next_obstacle(search), end = calls[obstacle].complete;
-  uint32_t indices[FORESEEN_CALLS], count = 0;
-  for (uint32_t call = first; call != search->definite && calls[call].invoke < end && count < FORESEEN_CALLS;
-       call = search->links[call].next) {
-    const bool is_likely =
-        call == obstacle || search->stalled >= STALLED_BRIEFLY || !is_left_untested(search, call);
-    if (is_likely && !search->is_noop[call])
-      indices[count++] = call;
-  }
-  search->model->foresee(&search->state, calls, indices, count);
-  return end;
-}
-
 /* Places the pending read-only calls that fit the state, and marks the other calls that would change nothing
  * as no-ops. Returns false if all calls with a known outcome are placed. */
 static bool place_unchanging(struct order_search *search, struct order_budget *budget) {
   const struct call *calls = search->part->calls;
-  uint32_t call = search->links[search->definite].next, foreseen_until = 0;
+  uint32_t call = search->links[search->definite].next;
   for (;;) {
     while (search->now.due < search->due_count && search->is_placed[own_call(search)])
       search->now.due++;
@@ -229,8 +229,6 @@ static bool place_unchanging(struct order_search *search, struct order_budget *b
       return false;
     if (call == search->definite || calls[call].invoke > calls[own_call(search)].complete)
       return true;
-    if (search->model->foresee && calls[call].invoke >= foreseen_until)
-      foreseen_until = foresee(search, call);
     const uint32_t next = search->links[call].next;
     const size_t mark = search->state.undo.bytes.size;
     const bool is_skipped = search->is_noop[call] || is_left_untested(search, call);
@@ -326,7 +324,7 @@ static bool try_effect(struct order_search *search, uint32_t call) {
   const size_t mark = search->state.undo.bytes.size;
   const enum call_fit fit = apply(search, call);
   /* A call that place_unchanging() left untested has no other way to be placed as a no-op. */
-  const bool is_unmarked_noop = fit == FIT_NO_CHANGE && search->model->seems_to_change &&
+  const bool is_unmarked_noop = fit == FIT_NO_CHANGE && search->model->guess_change &&
                                 !search->is_noop[call] && search->part->calls[call].complete != NO_EVENT;
   if (fit != FIT_CHANGE && !is_unmarked_noop) {
     state_roll_back(&search->state, mark);

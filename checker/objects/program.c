@@ -23,7 +23,7 @@ struct cached_transition {
 /* What the calls with one function and one result, or with one function, did to states that allowed them. */
 struct observed_effect {
   struct hash key;
-  bool has_changed, has_kept;
+  uint64_t changed, kept;
 };
 
 /* ---- Transitions ---- */
@@ -41,39 +41,45 @@ static void observe_effect(struct program_model *own, const struct call *call, b
     bool is_new;
     struct observed_effect *effect =
         hashes_add(&own->effects, sizeof *effect, effect_key(call, by_result), &is_new);
-    effect->has_changed = has_changed || (!is_new && effect->has_changed);
-    effect->has_kept = !has_changed || (!is_new && effect->has_kept);
+    effect->changed = (is_new ? 0 : effect->changed) + has_changed;
+    effect->kept = (is_new ? 0 : effect->kept) + !has_changed;
     own->used_bytes += is_new ? ENTRY_BYTES : 0;
   }
 }
 
 /* A transfer that returned true has always changed the state, and one that returned false never. A result
  * that is new, such as an id, is judged by the function alone. */
-static bool seems_to_change(const struct object_model *model, const struct call *call) {
+static enum change_guess guess_change(const struct object_model *model, const struct call *call) {
   struct program_model *own = CONTAINER_OF(model, struct program_model, model);
   if (!may_change(call))
-    return false;
+    return CHANGES_SELDOM;
   const struct observed_effect *effect = hashes_find(&own->effects, sizeof *effect, effect_key(call, true));
   if (!effect)
     effect = hashes_find(&own->effects, sizeof *effect, effect_key(call, false));
-  return effect && effect->has_changed && !effect->has_kept;
+  if (!effect)
+    return CHANGES_MOSTLY;
+  if (effect->kept == 0)
+    return CHANGES_ALWAYS;
+  return effect->changed >= effect->kept ? CHANGES_MOSTLY : CHANGES_SELDOM;
 }
 
-static struct model_question question_of(const struct object_state *state, const struct call *call) {
-  const struct program_model *own = model_of(state);
+static struct hash key_of_call(const struct program_model *own, const struct call *call) {
   struct hash key = hash_pair((uint64_t)call->outcome << 32 | call->function,
                               (uint64_t)call->input.atom << 32 | call->output.atom);
   if (call->outcome == OUTCOME_FAIL) {
     const struct text error = operation_output(&own->history->operations[call->operation]);
     key = hash_with(key, checksum(error.data, error.size));
   }
-  if (own->model.by_process)
-    key = hash_with(key, (uint64_t)call->process);
-  return (struct model_question){call, key, hash_with(key, current_state(state))};
+  return own->model.by_process ? hash_with(key, (uint64_t)call->process) : key;
 }
 
-static const struct cached_transition *cached(struct program_model *own, struct hash key) {
-  return hashes_find(&own->transitions, sizeof(struct cached_transition), key);
+static const struct cached_transition *cached(struct program_model *own, uint32_t state,
+                                              struct hash call_key) {
+  return hashes_find(&own->transitions, sizeof(struct cached_transition), hash_with(call_key, state));
+}
+
+static bool has_answer(const struct object_state *state, const struct call *call) {
+  return cached(model_of(state), current_state(state), key_of_call(model_of(state), call)) != NULL;
 }
 
 static void cache_answer(struct program_model *own, const struct model_question *question, uint32_t state,
@@ -81,8 +87,9 @@ static void cache_answer(struct program_model *own, const struct model_question 
   const struct call *call = question->call;
   bool is_new;
   struct cached_transition *transition =
-      hashes_add(&own->transitions, sizeof *transition, question->key, &is_new);
-  assert(is_new);
+      hashes_add(&own->transitions, sizeof *transition, hash_with(question->call_key, state), &is_new);
+  if (!is_new)
+    return;
   transition->next = next;
   own->used_bytes += ENTRY_BYTES;
   own->has_answered_unknown[next != NONE] |=
@@ -91,49 +98,94 @@ static void cache_answer(struct program_model *own, const struct model_question 
     observe_effect(own, call, next != state);
 }
 
-/* A batch cannot have one question twice, or two calls under one id. */
-static bool fits_batch(const struct model_question *batch, size_t size,
-                       const struct model_question *question) {
-  for (size_t i = 0; i < size; i++)
-    if (hash_equal(batch[i].key, question->key) || call_id(batch[i].call) == call_id(question->call))
-      return false;
-  return true;
+/* The questions that a forecast needs. */
+struct batch {
+  struct model_question questions[FORECAST_STEPS];
+  uint32_t size;
+  /* For each step from 1, and for the current state at 0: */
+  struct foreseen_state {
+    uint32_t state;    /* NONE if only the batch will show it */
+    uint32_t question; /* As `after` of a question; NONE if the batch does not have it yet */
+    bool is_dead;      /* The cache rejects that step, or one before it. */
+  } steps[FORECAST_STEPS + 1];
+};
+
+/* Returns the number of the question for a step, which is added with those before it if necessary. Returns
+ * NONE if another call of the batch has its id. */
+static uint32_t add_question(const struct program_model *own, const struct forecast *forecast,
+                             struct batch *batch, uint32_t number) {
+  if (batch->steps[number].question != NONE)
+    return batch->steps[number].question;
+  const struct forecast_step *step = &forecast->steps[number - 1];
+  const struct model_question question = {step->call, key_of_call(own, step->call),
+                                          add_question(own, forecast, batch, step->after)};
+  if (question.after == NONE)
+    return NONE;
+  for (uint32_t i = 0; i < batch->size; i++) {
+    const struct model_question *other = &batch->questions[i];
+    const bool is_same_call = hash_equal(other->call_key, question.call_key);
+    if (is_same_call && other->after == question.after)
+      return batch->steps[number].question = i + 1;
+    if (!is_same_call && call_id(other->call) == call_id(question.call))
+      return NONE;
+  }
+  batch->questions[batch->size++] = question;
+  return batch->steps[number].question = batch->size;
 }
 
-/* Asks about those of the calls that are not cached, in one batch. Asks nothing if the program has failed or
- * the budget is spent. */
-static void ask(const struct object_state *state, const struct call *calls, const uint32_t *indices,
-                uint32_t count) {
+/* A step that the cache answers is asked only if a later one needs its state. */
+static void list_questions(const struct object_state *state, const struct forecast *forecast,
+                           struct batch *batch) {
   struct program_model *own = model_of(state);
-  struct model_question batch[BATCH_MAX];
-  size_t size = 0;
-  for (uint32_t i = 0; i < count && size < BATCH_MAX; i++) {
-    const struct model_question question = question_of(state, &calls[indices[i]]);
-    if (!cached(own, question.key) && fits_batch(batch, size, &question))
-      batch[size++] = question;
+  batch->size = 0;
+  batch->steps[0] = (struct foreseen_state){current_state(state)};
+  for (uint32_t i = 0; i < forecast->count; i++) {
+    const struct forecast_step *step = &forecast->steps[i];
+    const struct foreseen_state before = batch->steps[step->after];
+    assert(step->after <= i && (step->after == 0 || own->known_calls));
+    const struct cached_transition *known =
+        before.state == NONE ? NULL : cached(own, before.state, key_of_call(own, step->call));
+    batch->steps[i + 1] = (struct foreseen_state){known ? known->next : NONE, NONE,
+                                                  before.is_dead || (known && known->next == NONE)};
+    if (!known && !before.is_dead)
+      add_question(own, forecast, batch, i + 1);
   }
-  if (size == 0 || own->failure.code != 0 || own->used_bytes > own->memory_limit ||
+}
+
+/* Asks nothing if the program has failed or the budget is spent. */
+static void foresee(const struct object_state *state, const struct forecast *forecast) {
+  struct program_model *own = model_of(state);
+  if (own->failure.code != 0 || own->used_bytes > own->memory_limit ||
       time_running_ns() > state->budget->deadline_ns)
     return;
-  struct model_answers answers = {batch, size};
-  for (size_t i = 0; i < size; i++) {
-    uint32_t next;
+  struct batch batch;
+  list_questions(state, forecast, &batch);
+  struct model_answers answers;
+  answers.batch = batch.questions;
+  answers.size = batch.size;
+  answers.taken = 0;
+  uint32_t states[FORECAST_STEPS + 1];
+  states[0] = current_state(state);
+  for (uint32_t i = 0; i < batch.size; i++) {
+    const uint32_t before = states[batch.questions[i].after];
+    uint32_t next = before;
     struct text found[MEMBERS];
     if (!program_take_answer(state, &answers, &next, found))
       return;
-    cache_answer(own, &batch[i], current_state(state), next);
+    cache_answer(own, &batch.questions[i], before, next);
+    states[i + 1] = next == NONE ? before : next;
   }
 }
 
 /* Returns NULL if the program has failed or the budget is spent. */
 static const struct cached_transition *find_transition(const struct object_state *state,
                                                        const struct call *call) {
-  const struct hash key = question_of(state, call).key;
-  const struct cached_transition *transition = cached(model_of(state), key);
+  const struct hash key = key_of_call(model_of(state), call);
+  const struct cached_transition *transition = cached(model_of(state), current_state(state), key);
   if (transition)
     return transition;
-  ask(state, call, &(uint32_t){0}, 1);
-  return cached(model_of(state), key);
+  foresee(state, &(struct forecast){{{call}}, 1});
+  return cached(model_of(state), current_state(state), key);
 }
 
 static bool apply(struct object_state *state, const struct call *call) {
@@ -193,9 +245,9 @@ static void write_state(const struct object_state *state, struct bytes *json) {
 /* The search rejects millions of calls, so their reasons are not cached, and the program is asked again. */
 static void give_reason(const struct object_state *state, const struct call *call,
                         struct rejection *rejection) {
-  const struct model_question question = question_of(state, call);
+  const struct model_question question = {call, key_of_call(model_of(state), call)};
   struct model_answers answers = {&question, 1};
-  uint32_t next;
+  uint32_t next = current_state(state);
   struct text found[MEMBERS];
   if (model_of(state)->failure.code != 0 || !program_take_answer(state, &answers, &next, found) ||
       next != NONE)
@@ -272,8 +324,9 @@ int check_with_program(const struct history *history, const struct check_options
                                     .begin = begin,
                                     .enter = enter,
                                     .apply = apply,
-                                    .foresee = options->program->needs_single_requests ? NULL : ask,
-                                    .seems_to_change = seems_to_change,
+                                    .has_answer = options->program->needs_single_requests ? NULL : has_answer,
+                                    .foresee = foresee,
+                                    .guess_change = guess_change,
                                     .write_state = write_state,
                                     .give_reason = give_reason};
   struct check_options with_model = *options;

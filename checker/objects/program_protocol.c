@@ -88,6 +88,7 @@ int program_read_declaration(struct program_model *own, struct error *error) {
   own->model.by_process = text_equal(found[BY_PROCESS], text_of("true"));
   if (text_equal(found[BATCHES], text_of("true")))
     own->known_calls = xcalloc(CALL_IDS, sizeof *own->known_calls);
+  own->model.follows_changes = own->known_calls != NULL;
   program_add_state(own, found[INITIAL]);
   return 0;
 }
@@ -129,9 +130,9 @@ static void write_request(const struct object_state *state, const struct call *c
   end_request(state, out);
 }
 
-static void write_id(const struct call *call, struct bytes *out) {
+static void write_number(uint32_t number, struct bytes *out) {
   char digits[20];
-  bytes_append(out, digits, (size_t)(decimal_put(digits, call_id(call), 1) - digits));
+  bytes_append(out, digits, (size_t)(decimal_put(digits, number, 1) - digits));
 }
 
 /* Writes one line that names the calls by id, and defines those that the program does not have. */
@@ -145,7 +146,7 @@ static void write_batch(const struct object_state *state, const struct model_que
       continue;
     known_calls[call_id(at->call)] = at->call_key;
     append(out, separator);
-    write_id(at->call, out);
+    write_number(call_id(at->call), out);
     append(out, ",");
     write_call(state, at->call, out);
     append(out, "}");
@@ -154,7 +155,12 @@ static void write_batch(const struct object_state *state, const struct model_que
   append(out, "],\"calls\":[");
   for (size_t i = 0; i < size; i++) {
     append(out, i > 0 ? "," : "");
-    write_id(batch[i].call, out);
+    write_number(call_id(batch[i].call), out);
+  }
+  append(out, "],\"after\":[");
+  for (size_t i = 0; i < size; i++) {
+    append(out, i > 0 ? "," : "");
+    write_number(batch[i].after, out);
   }
   append(out, "]");
   end_request(state, out);
@@ -240,7 +246,6 @@ bool program_take_answer(const struct object_state *state, struct model_answers 
   const struct call *call = answers->batch[answers->taken].call;
   struct text answer;
   struct error why;
-  *next = current_state(state);
   if (receive_answer(state, answers, &answer, &why) == 0 &&
       read_response(own, answer, call, next, found, &why) == 0)
     return true;

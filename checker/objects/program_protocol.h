@@ -3,10 +3,9 @@
 #define ASSAY_CHECKER_OBJECTS_PROGRAM_PROTOCOL_H
 
 #include "checker/checker.h"
-#include "checker/objects/model.h"
+#include "checker/objects/forecast.h"
 
-#define CALL_IDS 4096u /* The most calls that a program with "batches" has to remember */
-#define BATCH_MAX 64u
+#define CALL_IDS 4096u   /* The most calls that a program with "batches" has to remember */
 #define ENTRY_BYTES 100u /* Estimated memory of a cached transition, or of a state without its text */
 
 struct program_model {
@@ -43,7 +42,8 @@ int program_read_declaration(struct program_model *own, struct error *error);
 /* A request of a batch. */
 struct model_question {
   const struct call *call;
-  struct hash call_key, key; /* Of the call, and of the transition */
+  struct hash call_key;
+  uint32_t after; /* As in a forecast. It is 0 unless the program has "batches". */
 };
 
 static inline uint32_t call_id(const struct call *call) {
@@ -54,13 +54,14 @@ static inline uint32_t call_id(const struct call *call) {
 struct model_answers {
   const struct model_question *batch;
   size_t size, taken;
-  struct text listed[BATCH_MAX]; /* With "batches" */
+  struct text listed[FORECAST_STEPS]; /* With "batches" */
 };
 
 enum { OK, STATE, WHY, CLASS, MEMBERS };
 
-/* Reads the next answer; the first call sends the batch. Sets `*next` to the next state, or to NONE if the
- * call is not allowed. Returns false if the program fails. `found` is valid until the next exchange. */
+/* Reads the next answer; the first call sends the batch. Replaces `*next`, the state of the question, with
+ * the next state, or with NONE if the call is not allowed. Returns false if the program fails. `found` is
+ * valid until the next exchange. */
 bool program_take_answer(const struct object_state *state, struct model_answers *answers, uint32_t *next,
                          struct text found[MEMBERS]);
 

@@ -39,6 +39,7 @@ func (result *Result) UnmarshalJSONFrom(in *jsontext.Decoder) error {
 type Batch struct {
 	New   []Call   `json:"new"`
 	Calls []int    `json:"calls"`
+	After []int    `json:"after"`
 	State Accounts `json:"state"`
 }
 
@@ -69,6 +70,7 @@ func main() {
 	calls := map[int]Call{}
 	var batch Batch
 	var answers []Answer
+	var states []Accounts
 	for {
 		if err := json.UnmarshalDecode(in, &batch); err == io.EOF {
 			return
@@ -78,9 +80,14 @@ func main() {
 		for _, call := range batch.New {
 			calls[call.ID] = call
 		}
-		answers = answers[:0]
-		for _, id := range batch.Calls {
-			answers = append(answers, step(batch.State, calls[id]))
+		answers, states = answers[:0], append(states[:0], batch.State)
+		for i, id := range batch.Calls {
+			state := states[batch.After[i]]
+			answer := step(state, calls[id])
+			if answer.State != nil {
+				state = *answer.State
+			}
+			answers, states = append(answers, answer), append(states, state)
 		}
 		if err := json.MarshalEncode(out, answers); err != nil {
 			log.Fatal(err)

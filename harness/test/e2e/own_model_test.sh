@@ -37,7 +37,10 @@ while form == "chunks" and (chunk := os.read(0, 65536)):
 for batch in map(json.loads, sys.stdin):
     assert all(calls.get(call["id"]) != call for call in batch["new"])
     calls.update((call["id"], call) for call in batch["new"])
-    answers = [answer(batch["state"], calls[number]) for number in batch["calls"]]
+    states, answers = [batch["state"]], []
+    for number, after in zip(batch["calls"], batch["after"], strict=True):
+        answers.append(answer(states[after], calls[number]))
+        states.append(answers[-1]["state"] if answers[-1]["ok"] else states[after])
     print(json.dumps(answers[:1] if form == "short" else answers), flush=True)
 PYTHON
 /usr/bin/python3 record.py 5000 >long # It has more calls than there are ids.
