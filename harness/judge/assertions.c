@@ -30,7 +30,9 @@ void assertions_keep_failures(json_t *assertions, const json_t *recorded) {
     if (document_integer(earlier, "failed", 0) == 0)
       continue;
     json_t *row = situations_find(json_object_get(assertions, "list"), document_string(earlier, "name", ""));
-    if (row && document_integer(row, "failed", 0) == 0)
+    if (!row)
+      json_array_insert(json_object_get(assertions, "list"), 0, earlier);
+    else if (document_integer(row, "failed", 0) == 0)
       json_object_update(row, earlier);
   }
 }

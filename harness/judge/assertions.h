@@ -21,7 +21,7 @@ struct assertion_word {
 /* Returns a name as a part of a situation: with a hyphen for each run of blanks and commas. */
 struct assertion_word assertion_word(const char *name);
 
-/* A pattern may have matched a secret, which is masked by now. Restores such failures from an earlier result.
+/* A line may have had a secret, which is masked by now. Restores such failures from an earlier result.
  */
 void assertions_keep_failures(json_t *assertions, const json_t *recorded);
 

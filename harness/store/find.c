@@ -98,6 +98,7 @@ static int check_known_files(const char *directory, const char *except, struct e
   static const char *const names[] = {"test.json",
                                       "result.json",
                                       STORE_EVIDENCE,
+                                      STORE_CLIENT_ASSERTIONS,
                                       "schedule.json",
                                       "events.jsonl",
                                       "report.html",

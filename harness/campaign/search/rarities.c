@@ -6,6 +6,7 @@
 #include "harness/campaign/search/strategy.h"
 #include "harness/common/document.h"
 #include "harness/judge/assertions.h"
+#include "harness/store/result.h"
 
 #define RARE_ONE_IN 3  /* An assertion is rare if at most one in so many runs has reached it. */
 #define SHARE_ONE_IN 3 /* The repetitions get at most this part of the load. */
@@ -68,7 +69,8 @@ void rarities_record(struct rarities *rarities, const struct planned_run *run, c
   size_t i;
   rarities->runs++;
   rarities->load_ns += run->settings.time_ns;
-  json_array_foreach(assertions_listed(result), i, row) {
+  const json_t *list = result_is_invalid(result) ? NULL : assertions_listed(result);
+  json_array_foreach(list, i, row) {
     struct rarity *rarity = document_integer(row, "reached", 0) > 0
                                 ? rarity_named(rarities, document_string(row, "name", ""))
                                 : NULL;

@@ -26,7 +26,8 @@ void rarities_free(struct rarities *rarities);
  * had their share of the time. */
 bool rarities_draw(const struct rarities *rarities, struct planned_run *run);
 
-/* Records a run that has ended without a violation. */
+/* Records a run that has ended. One with a violation is not repeated, because its finding would hide others.
+ */
 void rarities_record(struct rarities *rarities, const struct planned_run *run, const json_t *result);
 
 #endif

@@ -408,6 +408,7 @@ static bool repeat_rare_run(const struct strategy *strategy, int64_t seed, int64
   run->turns = 0;
   run->is_probe = false;
   run->settings.seed = seed;
+  run->settings.synced_start |= strategy->has_power_finding;
   if (!pacing_has_fixed_load(&run->settings))
     run->settings.time_ns = load_between(strategy->time_ns, run->settings.time_ns, left_ns);
   return true;
@@ -516,8 +517,7 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   strategy->runs++;
   rotation_record(&strategy->rotation, run->episode, &run->settings, result, is_conclusive);
   turns_record(&strategy->turns, &strategy->pool, run->turns, &run->settings, result);
-  if (!result_is_invalid(result))
-    rarities_record(&strategy->rarities, run, result);
+  rarities_record(&strategy->rarities, run, result);
   strategy->pacing.has_waited_in_vain |=
       document_integer(json_object_get(result, "evidence"), "awaited_failover_ms", 0) > 0;
   state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;

@@ -91,9 +91,20 @@ static void add_failure(struct reading *reading, json_t *row, const char *source
 
 /* ---- The two sources ---- */
 
-static void take_record(struct reading *reading, char *text, const char *node) {
+static void mask_member(json_t *record, const char *member) {
+  if (!document_string(record, member, NULL))
+    return;
+  char *text = xstrdup(document_string(record, member, ""));
   mask_text(text, strlen(text), MASK_LOG);
-  json_t *record = json_loads(text, 0, NULL);
+  json_object_set_new(record, member, document_text(text));
+  free(text);
+}
+
+static void take_record(struct reading *reading, const char *text, const char *node) {
+  json_t *record = json_loads(text, 0, NULL) ?: json_pack("{s:o}", "unreadable", document_text(text));
+  mask_member(record, "name");
+  mask_member(record, "details");
+  mask_member(record, "unreadable");
   const char *name = document_string(record, "name", NULL);
   const bool has_failed = document_is(record, "state", "failed");
   json_t *row = name ? row_of(reading, name, document_string(record, "type", ""),
@@ -106,7 +117,7 @@ static void take_record(struct reading *reading, char *text, const char *node) {
                         json_pack("{s:o, s:b, s:o}", "node",
                                   document_text(document_string(record, "client", node)), "in_client",
                                   reading->node == 0, "line",
-                                  document_text(document_string(record, "unreadable", text))));
+                                  document_text(document_string(record, "unreadable", ""))));
   if (row && (has_failed || !json_object_get(row, "place")))
     json_object_set(row, "place", json_object_get(record, "place"));
   const bool is_of_own_clock = reading->node == 0 || !reading->search->has_other_clocks;

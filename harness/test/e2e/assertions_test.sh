@@ -44,6 +44,13 @@ expect 1 'Failed assertion' "$assay" judge received
 rm received/logs/assertions.log received/result.json
 expect 2 'assertions.log is missing' "$assay" judge received
 
+# A secret in the details is masked, and the masked log still shows the failure.
+describe 'say secret always true "false,\"details\":{\"password\":\"hunter2hunter2\"}}}"' : 'model register'
+expect 1 'Failed assertion' run
+! grep -rq --exclude-dir=system hunter2hunter2 store/latest/ || fail 'the secret is stored'
+rm -r received && cp -rL store/latest received && rm received/result.json
+expect 1 'Failed assertion' "$assay" judge received
+
 describe 'say wrong always True False' : 'model register'
 expect 2 'not valid JSON' run
 
