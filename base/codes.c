@@ -59,6 +59,7 @@ const struct warning_kind warning_kinds[] = {
     {"overload", LINE_NOTE},
     {"panic-after-restart", LINE_NOTE},
     {"probe-remark", LINE_NOTE},
+    {"unchecked-tokens", LINE_NOTE},
     {"unlisted-assertions", LINE_NOTE},
     {"repeated-alone", LINE_NOTE},
     {"scattered-sectors", LINE_NOTE},

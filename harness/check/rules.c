@@ -135,7 +135,9 @@ static int take_violation(struct rules *rules, struct text line, const struct te
     return 0;
   struct history *named = found[INDEXES].data ? named_operations(rules->history, found[INDEXES]) : NULL;
   if (!named)
-    return refuse_line(line, "\"operations\" must list the \"index\" of one or more operations", error);
+    return refuse_line(
+        line, "\"operations\" must list one or more operations, each by the member \"index\" of its line",
+        error);
   /* No model may judge these few operations, if they are checked again. */
   named->model = history_text(named, PROGRAM_MODEL_NAME, strlen(PROGRAM_MODEL_NAME));
   named->conventions.consistency = (struct consistency){CONSISTENCY_RULES};
@@ -194,7 +196,7 @@ static int read_answers(struct rules *rules, int64_t budget_ns, struct error *er
       return ERR_BAD_INPUT;
   if (status == ERR_TIMEOUT)
     return error_set(error, status,
-                     "the check did not end within %g s; raise --time-budget if it needs longer",
+                     "the check did not end within %.3g s; raise --time-budget if it needs longer",
                      (double)budget_ns / (double)NS_PER_S);
   if (status == ERR_BUDGET)
     return error_set(error, ERR_BAD_INPUT,

@@ -13,7 +13,7 @@
 #include "harness/store/store.h"
 
 struct judge_settings {
-  const char *store, *run, *model_command;
+  const char *store, *run, *model_command, *check_command;
   int64_t time_budget_ns, memory_budget;
   struct flag_list allowed;
   bool json, verbose, trusts;
@@ -35,14 +35,32 @@ static int add_allowed(const struct flag_list *allowed, struct stored_run *store
   return status ?: settings_resolve_names(settings, error);
 }
 
+/* The run's own program starts in its folder, but that of a flag where the user is. */
+static void replace_script(char **script, const char *given) {
+  if (!given)
+    return;
+  char *here = getcwd(NULL, 0);
+  struct bytes text = {0};
+  bytes_append_format(&text, "cd ");
+  bytes_append_quoted(&text, here ?: ".");
+  bytes_append_format(&text, " || exit; %s", given);
+  free(here);
+  free(*script);
+  *script = (char *)text.data;
+}
+
 /* Gives the stored system the programs of its model and its check, if it has them. */
 static int take_model(const struct judge_settings *settings, struct stored_run *stored,
                       struct run_model *model, struct error *error) {
   if (settings->model_command && !json_object_get(stored->test, "model_command"))
     return error_set(error, ERR_BAD_INPUT, "--model-command: the run has a built-in model; omit the flag");
-  const bool needs_run = !settings->model_command || json_object_get(stored->test, "check_command");
-  const int status = needs_run ? run_model_find(stored->evidence.run, settings->trusts, model, error) : 0;
-  stored->system.model_command = (char *)(settings->model_command ?: model->command.command);
+  const bool needs_model = !settings->model_command && json_object_get(stored->test, "model_command"),
+             needs_check = !settings->check_command && json_object_get(stored->test, "check_command");
+  const int status =
+      needs_model || needs_check ? run_model_find(stored->evidence.run, settings->trusts, model, error) : 0;
+  replace_script(&model->script, settings->model_command);
+  replace_script(&model->rules_script, settings->check_command);
+  stored->system.model_command = model->script;
   stored->system.check = model->rules_script;
   stored->system.directory = model->directory;
   return status;
@@ -67,8 +85,8 @@ static int judge_loaded(const struct judge_settings *settings, struct stored_run
             evidence->unrepeatable ? "without " STORE_EVIDENCE : "read-only");
   if (masking_adopt(evidence->run, error) != 0)
     return ERR_IO;
-  json_t *result =
-      analyse(evidence, is_open && can_store && settings->allowed.count == 0 && !settings->model_command);
+  json_t *result = analyse(evidence, is_open && can_store && settings->allowed.count == 0 &&
+                                         !settings->model_command && !settings->check_command);
   const int exit_code = verdict_result_exit_code(result);
   if (!is_open && result_verdict(result) != before)
     fprintf(stderr, "assay judge: warning: the stored verdict is %s, and stays so\n",
@@ -103,6 +121,8 @@ int judge_command(int argc, char **argv) {
        0},
       {"model-command", FLAG_STRING, &settings.model_command, "COMMAND",
        "use this program instead of the run's own model, and store nothing", 0, 0},
+      {"check-command", FLAG_STRING, &settings.check_command, "COMMAND",
+       "use this program as the run's check, and store nothing", 0, 0},
       TRUST_MODEL_FLAG(&settings.trusts),
       ALLOW_FLAG(&settings.allowed),
       RUNS_FLAG(&settings.store),

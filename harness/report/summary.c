@@ -358,7 +358,8 @@ static void print_data_line(FILE *out, const json_t *result) {
   else if (document_integer(counts, "lost", -1) == 0 && document_integer(counts, "missing", 0) == 0)
     fprintf(out, "data     the final read found no lost write\n");
   else if (!json_object_get(counts, "lost") && document_integer(counts, "items", 0) > 0)
-    fprintf(out, "data     the model checked the final read of %s\n",
+    fprintf(out, "data     the %s the final read of %s\n",
+            document_is(result, "consistency", "rules") ? "check received" : "model checked",
             quantity_of(document_integer(counts, "items", 0), "key").text);
 }
 

@@ -9,6 +9,8 @@
 /* A string with this many hexadecimal digits is probably random, as a UUID is. */
 #define RANDOM_DIGITS 24
 
+#define INTEGERS_PER_TEXT 3 /* With more, the tokens have an order. */
+
 /* An acquire or a release. */
 struct lock_call {
   bool is_grant, is_release;
@@ -234,10 +236,11 @@ static enum returns guess_tokens(const struct token_survey *survey, bool is_pass
     return RETURNS_GUESSED;
   if (survey->echoes == survey->grants || are_names(survey) || are_confirmations(survey, is_passed_back))
     return RETURNS_GUESSED;
-  if (is_passed_back && survey->granted_texts > 0)
-    return RETURNS_UNIQUE;
-  /* A few of many random strings may have only digits. */
+  /* A few of many random strings may have only digits. And a few malformed tokens among integers must not
+   * hide the order of those. */
   const size_t texts = survey->grants - survey->integers - survey->errors;
+  if (is_passed_back && survey->granted_texts > 0 && survey->integers <= INTEGERS_PER_TEXT * texts)
+    return RETURNS_UNIQUE;
   return survey->integers > texts ? RETURNS_TOKEN : RETURNS_GUESSED;
 }
 

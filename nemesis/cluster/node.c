@@ -203,7 +203,7 @@ static int run_program(struct process *process, const struct process_options *op
   struct words additions = {0};
   words_add_all(&additions, (const char *const *)options->environment);
   if (process->output.spool.directory)
-    words_add(&additions, SDK_OUTPUT "=%s/node", process->output.spool.directory);
+    words_add(&additions, SDK_OUTPUT "=%s/" SPOOL_LINK, process->output.spool.directory);
   start.environment = environment_with(additions.items);
   const pid_t pid = fork_child(&start);
   int status =

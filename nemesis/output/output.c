@@ -112,7 +112,7 @@ void sdk_spool_close(struct sdk_spool *spool) {
     log_warn("still reading the assertions in %s", spool->directory);
   kill_and_reap(spool->helper.pid, NULL);
   close(spool->helper.control);
-  rmdir(spool->directory);
+  directory_remove(spool->directory, NULL);
   free(spool->directory);
   *spool = (struct sdk_spool){0};
 }
@@ -120,8 +120,12 @@ void sdk_spool_close(struct sdk_spool *spool) {
 /* ---- Starting ---- */
 
 static int start_spool(struct node_output *output, const char *directory, struct error *error) {
-  char *spool = path_join(directory, SPOOL_NAME), *log = path_join(directory, LOG_NAME);
-  const int status = sdk_spool_open(&output->spool, spool, log, error);
+  char *spool = path_join(directory, SPOOL_NAME), *log = path_join(directory, LOG_NAME),
+       *link = path_join(spool, SPOOL_LINK);
+  int status = sdk_spool_open(&output->spool, spool, log, error);
+  if (status == 0 && symlink("shared", link) != 0 && errno != EEXIST)
+    status = error_set_errno(error, error_code_of(errno), "cannot create %s", link);
+  free(link);
   free(spool);
   free(log);
   return status;
@@ -190,11 +194,23 @@ int node_output_open(struct node_output *output, const char *directory, char *co
   return status;
 }
 
+/* The link /proc/self points to the pid of whoever follows it. Mounted over the spool's link, it gives each
+ * process its own file in the spool, even if several start at once. */
+static void separate_spool_writers(void) {
+  const int self = (int)syscall(SYS_open_tree, AT_FDCWD, "/proc/self", OPEN_TREE_CLONE | AT_SYMLINK_NOFOLLOW);
+  if (self < 0)
+    return;
+  syscall(SYS_move_mount, self, "", AT_FDCWD, SPOOL_NAME "/" SPOOL_LINK, MOVE_MOUNT_F_EMPTY_PATH);
+  close(self);
+}
+
 void node_output_cover_log(const struct node_output *output) {
-  /* Without the second step, the mount could appear in the namespace of the parent. */
-  if (output->witness.pid != 0 && unshare(CLONE_NEWNS) == 0 &&
-      mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0)
-    mount(COVER_NAME, LOG_NAME, NULL, MS_BIND, NULL);
+  /* Without the second step, the mounts could appear in the namespace of the parent. */
+  if (output->witness.pid == 0 || unshare(CLONE_NEWNS) != 0 ||
+      mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) != 0)
+    return;
+  mount(COVER_NAME, LOG_NAME, NULL, MS_BIND, NULL);
+  separate_spool_writers();
 }
 
 void node_output_follow(struct node_output *output, const char *directory, pid_t pid) {

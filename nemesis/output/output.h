@@ -20,6 +20,8 @@ struct output_helper {
   int control; /* A socket to it */
 };
 
+#define SPOOL_LINK "node" /* The name in its spool that a node writes to */
+
 /* All zero is a closed spool. */
 struct sdk_spool {
   struct output_helper helper;
@@ -44,8 +46,8 @@ struct node_output {
 int node_output_open(struct node_output *output, const char *directory, char *const *log_roots,
                      struct error *error);
 
-/* Gives the calling process a mount namespace in which `log` in its working directory is another file. Does
- * nothing if that is not allowed. It is async-signal-safe. */
+/* Gives the calling process a mount namespace in which `log` in its working directory is another file, and in
+ * which each process has its own SPOOL_LINK. Does nothing if that is not allowed. It is async-signal-safe. */
 void node_output_cover_log(const struct node_output *output);
 
 /* Call this once the process runs, or with a `pid` of -1 if it has failed to. The descendants of `pid`

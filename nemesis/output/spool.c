@@ -46,7 +46,7 @@ static void free_read_part(const struct spooled_file *file) {
   close(writable);
 }
 
-/* Two processes that start together share a file, and may overwrite earlier lines. */
+/* Without namespaces, two processes that start together share a file, and may overwrite earlier lines. */
 static void read_file(struct spool *spool, struct spooled_file *file) {
   static char buffer[LINE_BYTES + 1];
   const int64_t size = lseek(file->fd, 0, SEEK_END);

@@ -150,7 +150,7 @@ static const char *check_final(struct choices *choices, const struct choice *cho
   if (choices->model->functions)
     return "the question has \"final\", so it needs a call that reads the key";
   if (declaration_has_reads(choices->options.declaration))
-    return "the question has \"final\", so it needs a function that the model lists under \"reads\" or \"reveals\", or a call with \"more\"";
+    return "the question has \"final\", so it needs a function that is listed under \"reads\" (by the model, or else in the description) or \"reveals\", or a call with \"more\"";
   /* Without declared reads, only the same choice for all keys shows that it was not random. */
   if (choices->final_function[0] == '\0')
     memcpy(choices->final_function, choice->function, sizeof choices->final_function);

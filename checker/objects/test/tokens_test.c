@@ -84,6 +84,7 @@ Test(tokens, a_violation_names_the_tokens) {
        "acquire (index 8) returned the token 7, but acquire (index 4) had already returned the greater token 42"},
       {BARE_HOLD(0, 5) BARE_HOLD(1, 6) BARE_HOLD(0, 0), ANOMALY_TOKEN_GOES_BACK, "the token 0"},
       {HOLD(0, 9007199254740993) HOLD(1, 9007199254740992), ANOMALY_TOKEN_GOES_BACK, "9007199254740993"},
+      {HOLD(0, 5) HOLD(1, 6) HOLD(2, "None") HOLD(0, 7) HOLD(1, 3), ANOMALY_TOKEN_GOES_BACK, "the token 3"},
       {HOLD(0, "10") HOLD(1, "9"), ANOMALY_TOKEN_GOES_BACK, "the token \"9\""},
       {EVENT(1, "invoke", "acquire", nil) HOLD(0, 42) EVENT(1, "ok", "acquire", 41), ANOMALY_TOKEN_GOES_BACK,
        "the token 41"},

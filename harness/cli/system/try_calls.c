@@ -158,8 +158,9 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
     snprintf(trial->token, sizeof trial->token, "%s", answer_of(call));
   const bool supported = call->answer->code != ANSWER_UNSUPPORTED,
              right = is_right(call, node, question) || !supported;
-  const bool shows_value =
-      question->expected || strcmp(question->function, "append") == 0 || call->outcome != OUTCOME_OK;
+  const bool shows_value = question->expected || strcmp(question->function, "append") == 0 ||
+                           (strcmp(question->function, "acquire") == 0 && trial->token[0]) ||
+                           call->outcome != OUTCOME_OK;
   printf("%-6s n%d  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", call->node, question->function,
          question->key ?: "", question->key && question->value ? " " : "",
          question->value ? question->value : "", trial_outcomes[call->outcome],

@@ -18,6 +18,7 @@
 #include "harness/common/commands.h"
 #include "harness/common/document.h"
 #include "nemesis/nemesis.h"
+#include "nemesis/output/output.h"
 
 #define PREFIX "ASSAY_"
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -77,7 +78,7 @@ static json_t *environment_of(const struct entering *entering, const struct root
   }
   add_own_variables(environment, script);
   if (getenv(SDK_OUTPUT))
-    set(environment, SDK_OUTPUT, strlen(SDK_OUTPUT), ROOT_SPOOL "/node");
+    set(environment, SDK_OUTPUT, strlen(SDK_OUTPUT), ROOT_SPOOL "/" SPOOL_LINK);
   for (i = 0; i < entering->system->variables.count; i++)
     keep(environment, entering->system->variables.items[i]);
   for (i = 0; i < entering->old.count; i++)

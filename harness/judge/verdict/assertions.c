@@ -20,8 +20,8 @@ static void add_failure(struct judgement *judgement, const json_t *row) {
     entry_append(entry, " before the load began");
   entry_append(entry, ".");
   if (*details)
-    entry_say(entry, "%s %s",
-              document_is(row, "type", "log-never") ? "It logged:" : "Details:", shown(details));
+    entry_say(entry, "It %s %s.", document_is(row, "type", "log-never") ? "logged:" : "reported",
+              shown(details));
   if (place)
     entry_say(entry, "The assertion is at %s.", shown(place));
 }

@@ -60,6 +60,8 @@ static void describe_violation(const struct run_evidence *evidence, struct entry
   if (check->counterexample)
     entry_say(entry, "%zu of the operations %s enough to show it.", check->counterexample->count,
               check->counterexample->count == 1 ? "is" : "are");
+  if (text_equal(text_of(check->anomaly), text_of("release with an old token")))
+    entry_say(entry, "Check that the client passes on the token of the request, not that of its own grant.");
   if (loss && !has_two_writers && !losses_are_certain(evidence->losses))
     entry_say(entry, "%s; raise --settle to tell a loss from a delay.",
               json_object_get(evidence->losses, "reads_lagged")

@@ -13,7 +13,7 @@ judge_function judge_data, judge_replicas, judge_ids, judge_membership, judge_le
     judge_lag;                                    /* findings.c */
 judge_function judge_mounts, judge_file_workload; /* mounts.c and files.c */
 judge_function judge_client_exits;                /* client_exits.c */
-judge_function judge_cold_locks;                  /* locks.c */
+judge_function judge_cold_locks, judge_tokens;    /* locks.c */
 judge_function judge_disk_limits;                 /* disk_limits.c */
 judge_function judge_assertions;                  /* assertions.c */
 judge_function judge_volumes;                     /* images.c */

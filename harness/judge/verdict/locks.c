@@ -1,5 +1,7 @@
-/* locks.c: judges the locks that clients held across a crash without using them (workloads/cold_lock.h). */
+/* locks.c: judges the locks that clients held across a crash without using them (workloads/cold_lock.h),
+ * and notes tokens that were not checked. */
 #include "harness/judge/verdict/internal.h"
+#include "histories/canonical.h"
 
 static bool has_restart_after(const struct timeline *timeline, int64_t time_ns) {
   for (size_t i = 0; i < timeline->fault_count; i++) {
@@ -39,5 +41,33 @@ bool judge_cold_locks(const struct run_evidence *evidence, struct judgement *jud
     add_caveat(
         judgement, "lapsed locks",
         "No lock outlived a restart of nodes, which is allowed because the clients that held them exited.");
+  return false;
+}
+
+/* Returns true if the results of the acquires may be meant as tokens, but were not taken for them. */
+static bool has_unchecked_tokens(const struct check_result *check, struct text result) {
+  for (size_t i = 0; i < check->warnings.count; i++)
+    if (check->warnings.codes[i] == WARNING_UNCHECKED_RESULTS)
+      return true;
+  return *result.data == '{' || *result.data == '[';
+}
+
+bool judge_tokens(const struct run_evidence *evidence, struct judgement *judgement) {
+  const struct history *history = evidence->history;
+  if (!evidence->check || evidence->check->verdict != VERDICT_VALID ||
+      model_traits(history->model)->kind != OBJECT_LOCK)
+    return false;
+  for (const struct operation *at = history->operations; at < history->operations + history->count; at++) {
+    const struct text result = operation_output(at);
+    if (at->outcome != OUTCOME_OK || spells_null(result) ||
+        !text_equal(at->arguments->function, text_of("acquire")))
+      continue;
+    if (has_unchecked_tokens(evidence->check, result))
+      entry_say(add_caveat(judgement, "unchecked tokens",
+                           "acquire returned %s, which was not taken for a fencing token.",
+                           excerpt_of(result).text),
+                "Answer with the token alone, which must differ for each grant, or with no value.");
+    break;
+  }
   return false;
 }

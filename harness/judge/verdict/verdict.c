@@ -161,6 +161,7 @@ static const struct row {
     {CHECK_SITUATIONS, judge_clients},
     {CHECK_SITUATIONS, judge_cold_locks},
     {CHECK_HISTORY, judge_warnings},
+    {CHECK_HISTORY, judge_tokens},
     {CHECK_HISTORY, judge_codes},
     {CHECK_SITUATIONS, judge_disk_limits},
     {CHECK_HISTORY, judge_pass},

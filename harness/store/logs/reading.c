@@ -11,7 +11,7 @@ bool log_lines_next(struct log_lines *log) {
   for (ssize_t i = 0; i < length; i++)
     if (log->line[i] == '\0')
       log->line[i] = ' ';
-  return length >= 0;
+  return length >= 0; // NOLINT(clang-analyzer-unix.Malloc): the owner frees the line
 }
 
 struct log_clock log_clock_open(const char *run, int node) {

@@ -25,14 +25,14 @@ result() { jq -e "$1" store/latest/result.json >/dev/null || fail "the result is
 violations() { result "[.findings[] | select(.status == \"violated\") | .class] | sort == $1"; }
 
 # Words of an assertion are no error of the node.
-describe 'say "thread a panicked at ERROR" always true true; say "never, ever" sometimes false false; echo took over' : \
+describe 'say "thread a panicked at ERROR" always true true; say "never ever" sometimes true true; say "never, ever" sometimes false false; echo took over' : \
   'model register' 'log-errors ERROR' 'log-sometimes takeover took over' 'log-never words panicked at'
 expect 0 '' run --require assertion:takeover,assertion:thread-a-panicked-at-ERROR
 result '.situations | map(select(.reached | not) | .name) | index("assertion:never-ever")'
 expect 2 'assertion:never-ever is required and was not exercised' run --require assertion:never-ever
 expect 2 'no node or client has declared' run --require assertion:other
 
-describe '[ $NAME = n1 ] || { sleep 0.7; say "of a node" always true false; echo lost entry 7; } & :' \
+describe '[ $NAME = n1 ] || { sleep 0.7; say "of a node" always true false; printf "\033[1;31mlost\033[0m entry 7\n"; } & :' \
   '[ $NAME = n2 ] || say "of a client" always true false' 'model register' 'log-never lost lost entry [0-9]+'
 expect 1 'Failed assertion' run --time 2s
 violations '["failed assertion: lost", "failed assertion: of a client", "failed assertion: of a node"]'
@@ -68,6 +68,7 @@ DIVISOR=0 expect 3 'ZeroDivisionError' run
 expect 0 '^Within its rules' "$assay" judge latest
 describe : : 'check /usr/bin/python3 -S check.py' 'model register'
 expect 0 '^Linearizable' run
+BREAKS=new expect 1 'broken rule' "$assay" judge latest --check-command '/usr/bin/python3 -S api/check.py'
 DIVISOR=99999999 expect 2 'nothing to check' run
 export BREAKS='one two'
 expect 1 'broken rule \(one\)' run

@@ -15,6 +15,7 @@ expect 0 'using the model lock' "$ASSAY_BIN/assay-verify" history.jsonl "$store/
 
 DEFECT=forgets expect 1 'had already returned the (same|greater) token' "${run[@]}" --schedule kill.json
 DEFECT=trusts expect 1 'succeeded with the old token' "${run[@]}" --nemesis none --time 2s
+DEFECT=wraps expect 0 'not taken for a fencing token' "${run[@]}" --nemesis none --time 1s
 
 expect_nothing_left "at the end"
 finish

@@ -138,6 +138,12 @@ Test(output, a_second_writer_and_a_kill_erase_no_assertion) {
   cr_expect_eq(count_in_log("\"failed\""), 3);
 }
 
+TEST_INSIDE(output, writers_that_start_together_do_not_overwrite_each_other, USER_AS_IS) {
+  has_namespaces = true;
+  run(SAY "for i in $(seq 90); do (exec 3>$out; say $i always true true false >&3) & done; wait");
+  CHECK(count_in_log("\"failed\"") == 90, "only %zu failures were logged", count_in_log("\"failed\""));
+}
+
 Test(output, a_flood_of_assertions_is_bounded_and_hides_no_failure) {
   run(SAY
       "{ yes \"$(say same sometimes true true true)\" | head -n 100000; "

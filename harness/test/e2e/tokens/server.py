@@ -1,6 +1,7 @@
 """A lock server with fencing tokens. A client loses its locks when it disconnects.
 
 DEFECT=forgets restarts the counter of tokens after a crash. DEFECT=trusts lets the holder release with any token.
+DEFECT=wraps returns the token in an object.
 """
 
 import json
@@ -37,8 +38,8 @@ class Handler(socketserver.StreamRequestHandler):
         holder, token = grants.get(key, (None, None))
         if request["f"] == "acquire" and holder is None:
             grants[key] = (self, next_token())
-            return {"type": "ok", "value": grants[key][1]}
-        if request["f"] == "release" and holder is self and (request["value"] == token or DEFECT == "trusts"):
+            return {"type": "ok", "value": {"token": grants[key][1]} if DEFECT == "wraps" else grants[key][1]}
+        if request["f"] == "release" and holder is self and (DEFECT in ("trusts", "wraps") or request["value"] == token):
             del grants[key]
             return {"type": "ok"}
         return {"type": "fail", "error": "held"}
