@@ -13,6 +13,7 @@
 #include "histories/jscan.h"
 
 #define WARNED_ERRORS_MAX 5u
+#define BATCH_NS (100 * NS_PER_MS)
 #define KEPT_BYTES (16u << 20) /* A larger cache is not kept for the next key. */
 
 struct cached_transition {
@@ -155,11 +156,15 @@ static void list_questions(const struct object_state *state, const struct foreca
 /* Asks nothing if the program has failed or the budget is spent. */
 static void foresee(const struct object_state *state, const struct forecast *forecast) {
   struct program_model *own = model_of(state);
-  if (own->failure.code != 0 || own->used_bytes > own->memory_limit ||
-      time_running_ns() > state->budget->deadline_ns)
+  const int64_t began_ns = time_running_ns();
+  if (own->failure.code != 0 || own->used_bytes > own->memory_limit || began_ns > state->budget->deadline_ns)
     return;
   struct batch batch;
   list_questions(state, forecast, &batch);
+  assert(batch.size > 0); /* The first step is one that the cache lacks. */
+  /* The deadline cannot end a batch, and a slow model gains nothing from guesses. */
+  const int64_t affordable = own->answer_ns > 0 ? BATCH_NS / own->answer_ns : 0;
+  batch.size = (uint32_t)MIN(batch.size, MAX(affordable, 1));
   struct model_answers answers;
   answers.batch = batch.questions;
   answers.size = batch.size;
@@ -175,6 +180,7 @@ static void foresee(const struct object_state *state, const struct forecast *for
     cache_answer(own, &batch.questions[i], before, next);
     states[i + 1] = next == NONE ? before : next;
   }
+  own->answer_ns = (time_running_ns() - began_ns) / batch.size + 1;
 }
 
 /* Returns NULL if the program has failed or the budget is spent. */

@@ -22,6 +22,7 @@ struct program_model {
   uint32_t key;                 /* Of the last search */
   bool has_answered_unknown[2]; /* Indexed by whether it allowed the call */
   struct hash *known_calls; /* With "batches": the call that the program has under each id. Otherwise NULL. */
+  int64_t answer_ns;        /* The mean time of an answer in the last batch; 0 before the first */
   struct bytes requests;
   struct error failure; /* Once this is set, the program is not asked again. */
 };

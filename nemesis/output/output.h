@@ -28,7 +28,8 @@ struct sdk_spool {
   char *directory;
 };
 
-/* Creates `directory`, and copies the assertions that SDKs write to any file in it to the file `log`. */
+/* Creates `directory`, and copies the assertions that SDKs write to any file in it to the file `log`. On a
+ * full disk, the spool stays closed. */
 int sdk_spool_open(struct sdk_spool *spool, const char *directory, const char *log, struct error *error);
 
 /* Returns when all that was written is in the log, and removes the directory. */

@@ -12,20 +12,22 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "nemesis/output/internal.h"
 
 #define FILES_MAX 512
 #define TICK_MS 200            /* For a file system without notifications, and to close finished files */
-#define SMALL_BYTES (64 << 10) /* A file up to this size is read from its start each time. */
+#define SMALL_BYTES (64 << 10) /* A file up to this size is read from its start when it changes. */
+#define PAUSE_NS (10 * NS_PER_MS)
 #define LINE_BYTES (4 << 20)
 
 struct spooled_file {
   int fd;
   char client[16];
   int64_t offset, size; /* The start of its last line, and its size then */
-  int64_t taken_ns;
+  int64_t changed_ns, taken_ns;
 };
 
 struct spool {
@@ -33,6 +35,7 @@ struct spool {
   DIR *directory;
   struct spooled_file files[FILES_MAX];
   size_t count;
+  bool has_flood; /* A large file has grown since the last pause. */
 };
 
 /* A flood must not fill the disk. */
@@ -49,9 +52,13 @@ static void free_read_part(const struct spooled_file *file) {
 /* Without namespaces, two processes that start together share a file, and may overwrite earlier lines. */
 static void read_file(struct spool *spool, struct spooled_file *file) {
   static char buffer[LINE_BYTES + 1];
-  const int64_t size = lseek(file->fd, 0, SEEK_END);
-  if (size > SMALL_BYTES && size == file->size)
+  struct stat info = {0};
+  fstat(file->fd, &info);
+  const int64_t size = info.st_size, changed_ns = info.st_mtim.tv_sec * NS_PER_S + info.st_mtim.tv_nsec;
+  if (size == file->size && (size > SMALL_BYTES || changed_ns == file->changed_ns))
     return;
+  file->changed_ns = changed_ns;
+  spool->has_flood |= size > SMALL_BYTES;
   if (file->size <= SMALL_BYTES || size < file->offset)
     file->offset = 0;
   file->size = size;
@@ -129,6 +136,10 @@ void spool_run(int control, const char *directory, const char *log) {
   fcntl(dirfd(spool.directory), F_NOTIFY, DN_CREATE | DN_MODIFY | DN_MULTISHOT);
   while (inputs[0].revents == 0) {
     read_files(&spool);
+    /* Each line of a flood would wake this process. */
+    if (spool.has_flood)
+      nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+    spool.has_flood = false;
     poll(inputs, ARRAY_SIZE(inputs), TICK_MS);
     sigtimedwait(&notification, NULL, &(struct timespec){0});
   }

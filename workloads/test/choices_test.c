@@ -96,7 +96,7 @@ Test(choices, malformed_answers_are_refused_with_their_line) {
       {"custom", true, "{\"f\":\"list\"}", NULL},
       {"custom", true, "{\"f\":\"pop\",\"more\":true}", NULL},
       {"custom", true, "{\"f\":\"pop\",\"more\":1}", "true or false"},
-      {"custom", true, "{\"f\":\"create\"}", "lists under"},
+      {"custom", true, "{\"f\":\"create\"}", "listed under"},
       {"bank", false, "{\"f\":\"deposit\"}", "no such function"},
       {"bank", true, "{\"f\":\"transfer\"}", "reads the key"},
   };

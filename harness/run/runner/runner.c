@@ -653,7 +653,7 @@ static int watch_client_assertions(const struct runner_plan *plan, struct sdk_sp
   char *directory = path_join(plan->run, "logs/.assertions"),
        *log = path_join(plan->run, STORE_CLIENT_ASSERTIONS);
   const int status = sdk_spool_open(spool, directory, log, error);
-  if (status == 0)
+  if (spool->directory)
     setenv(CLIENT_SPOOL, spool->directory, 1);
   free(directory);
   free(log);
