@@ -9,7 +9,8 @@ mkdir "$FILES"
 run() { "$assay" run --system ./api --time 2s --final 0s --clients 4 --client-processes 1 --rate 600 --floor 10 "$@"; }
 
 BUG=ignores-final expect 3 'the question has "final"' run
-BUG=reads-nothing expect 2 'the client chose a final read for only 0 of' run
+# The last call of each client's load may begin after the final read has.
+BUG=reads-nothing expect 2 'the client chose a final read for only [0-4] of' run
 BUG=dies-at-final expect 3 'keeps exiting on "next" with "final"' run
 BUG=never-pops expect 2 'no pop succeeded' run
 BUG=never-pops expect 0 Linearizable run --allow call:pop
