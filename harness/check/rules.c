@@ -11,6 +11,7 @@
 
 #define CHUNK_BYTES (60 << 10) /* It fits into a pipe. */
 #define CLASSES_MAX 100u
+#define TRIAL_NS NS_PER_S
 #define MANUAL "see docs/how-to/write-a-check.md"
 
 struct rules {
@@ -277,6 +278,30 @@ static int apply_rules(const struct model_command *command, const struct history
 
 struct model_command rules_command_of(const struct system_description *system) {
   return (struct model_command){system->check, system->directory};
+}
+
+/* It gets an empty history, on which a correct check may fail in other ways. A shell exits with 126 or 127 if
+ * it cannot run a program, and Python with 2 if it cannot open its script. */
+int rules_try_start(const struct system_description *system, struct error *error) {
+  struct model_command command = rules_command_of(system);
+  if (!command.command)
+    return 0;
+  command.log = "/dev/null";
+  struct user_program program;
+  struct text line;
+  struct error end;
+  int status = user_program_start(&program, "the check", &command, error);
+  user_program_close_input(&program);
+  if (status == 0 && user_program_read_line(&program, TRIAL_NS, &line) == ERR_UNAVAILABLE) {
+    user_program_report_end(&program, &end);
+    const int code = WIFEXITED(program.wait_status) ? WEXITSTATUS(program.wait_status) : 0;
+    if (code == 2 || code == 126 || code == 127)
+      status = error_set(error, ERR_UNAVAILABLE,
+                         "%s/system: check: the command cannot start (exit status %d); try it in that folder",
+                         system->directory, code);
+  }
+  user_program_stop(&program);
+  return status;
 }
 
 int check_with_rules(const struct model_command *model, const struct model_command *rules,

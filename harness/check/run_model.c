@@ -32,7 +32,7 @@ int run_model_record(const struct system_description *system, json_t *test, stru
     json_object_set_new(test, "check_command", document_text(system->check));
   if (command.command || system->check)
     json_object_set_new(test, "model_directory", document_text(system->directory));
-  return status == 0 ? 0
+  return status == 0 ? rules_try_start(system, error)
                      : error_set(error, ERR_UNAVAILABLE, "%s/system: model-command: %s", system->directory,
                                  cause.message);
 }

@@ -19,7 +19,7 @@ struct run_model {
 };
 
 /* Adds the members for the system's model to a new test.json. Starts a user's model, to record its
- * declaration. */
+ * declaration, and tries whether a check can start. */
 int run_model_record(const struct system_description *system, json_t *test, struct error *error);
 
 /* Finds the program of the run in the directory `run`, which need not be one. Returns ERR_BAD_INPUT if it

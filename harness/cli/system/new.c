@@ -18,24 +18,22 @@ struct new_system {
 };
 
 struct system_template {
-  const char *folder, *contents, *files[5];
+  const char *folder, *contents, *files[6];
   const char *bug; /* The variable that enables its planted bug; NULL if it has none */
 };
 
-static const struct system_template of_objects = {"template",
-                                                  "a small server and its client",
-                                                  {"server.py", "models.py", "client.py", "system"},
-                                                  "SPLIT_BRAIN"},
-                                    of_files = {"fs",
-                                                "a small file server and its client",
-                                                {"server.py", "client.py", "system"},
-                                                "CACHE"},
-                                    of_api = {"api",
-                                              "a server with an API of its own, its client and its model",
-                                              {"server.py", "client.py", "model.py", "system"},
-                                              "EARLY_CHECK"},
-                                    of_mounts = {"posix", "the description of a local mount", {"system"}},
-                                    of_compose = {"compose", NULL, {"client.py"}};
+static const struct system_template
+    of_objects = {"template",
+                  "a small server and its client",
+                  {"server.py", "models.py", "client.py", "system"},
+                  "SPLIT_BRAIN"},
+    of_files = {"fs", "a small file server and its client", {"server.py", "client.py", "system"}, "CACHE"},
+    of_api = {"api",
+              "a server with an API of its own, its client, its model and a check",
+              {"server.py", "client.py", "model.py", "check.py", "system"},
+              "EARLY_CHECK"},
+    of_mounts = {"posix", "the description of a local mount", {"system"}},
+    of_compose = {"compose", NULL, {"client.py"}};
 
 static const char *const real_systems[MODEL_COUNT + 1] = {[MODEL_S3] = "minio",
                                                           [MODEL_POSIX] = "moosefs",

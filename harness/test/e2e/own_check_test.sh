@@ -67,6 +67,7 @@ describe() { mkdir -p wrong && printf 'start sleep 9\nclient cat\n%b\n' "$1" >wr
 expect 64 'system:4: reads is for calls that only a check judges' describe 'model set\nreads get\ncheck cat'
 expect 64 'this system has only a check' describe 'check cat' --consistency linearizable
 expect 64 'the level rules needs a description with check' describe 'model-command cat' --consistency rules
+expect 3 'check: the command cannot start' describe 'check /usr/bin/python3 absent.py' --provider host
 expect 64 'system:3: log-never takes a name' describe 'log-never FATAL'
 expect 64 'system:4: duplicate name a' describe 'log-never a x\nlog-sometimes a y'
 expect 64 'system:3: the pattern of log-never is in quotes' describe 'log-never a "lost entry"'
