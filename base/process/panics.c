@@ -1,5 +1,4 @@
 #include "base/process/panics.h"
-#include "base/process/assertions.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -10,6 +9,8 @@
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
+
+#include "base/process/assertions.h"
 
 #define LINE_BYTES 1000       /* The rest of a longer line is ignored. */
 #define TRACE_BYTES 2000      /* How far after its message Go's stack trace may begin */

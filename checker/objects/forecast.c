@@ -15,11 +15,11 @@ void forecast_add(struct forecast *forecast, const struct call *call, uint32_t a
 }
 
 /* Returns the index of the unplaced change that completes first, or FORECAST_CALLS. */
-static uint32_t due_change(const struct outlook *outlook, uint32_t placed) {
+static uint32_t due_change(const struct lookahead *lookahead, uint32_t placed) {
   uint32_t due = FORECAST_CALLS;
-  for (uint32_t rest = outlook->changes & ~placed; rest != 0; rest &= rest - 1) {
+  for (uint32_t rest = lookahead->changes & ~placed; rest != 0; rest &= rest - 1) {
     const uint32_t i = (uint32_t)__builtin_ctz(rest);
-    if (due == FORECAST_CALLS || outlook->calls[i]->complete < outlook->calls[due]->complete)
+    if (due == FORECAST_CALLS || lookahead->calls[i]->complete < lookahead->calls[due]->complete)
       due = i;
   }
   return due;
@@ -35,25 +35,25 @@ static bool is_expected(const struct expected_state *states, uint32_t count, uin
 
 /* In each state, the search tries the reads that begin before a change is due, and then that change. Once it
  * is stalled, it also tries the other pending changes. */
-void forecast_extend(struct forecast *forecast, const struct outlook *outlook) {
+void forecast_extend(struct forecast *forecast, const struct lookahead *lookahead) {
   struct expected_state states[FORECAST_STEPS + 1] = {};
   uint32_t count = 1;
   for (const struct expected_state *state = states; state < states + count; state++) {
-    const uint32_t due = due_change(outlook, state->placed);
-    uint32_t end = due == FORECAST_CALLS ? NO_EVENT : outlook->calls[due]->complete;
-    if (outlook->is_stalled)
-      end = MIN(end, outlook->limit);
-    for (uint32_t i = 0; i < outlook->count && outlook->calls[i]->invoke < end; i++) {
-      const struct call *call = outlook->calls[i];
-      const bool is_taken = (outlook->changes >> i & 1) && (i == due || outlook->is_stalled);
-      const bool is_tried = is_taken || !(outlook->untested >> i & 1);
+    const uint32_t due = due_change(lookahead, state->placed);
+    uint32_t end = due == FORECAST_CALLS ? NO_EVENT : lookahead->calls[due]->complete;
+    if (lookahead->is_stalled)
+      end = MIN(end, lookahead->limit);
+    for (uint32_t i = 0; i < lookahead->count && lookahead->calls[i]->invoke < end; i++) {
+      const struct call *call = lookahead->calls[i];
+      const bool is_taken = (lookahead->changes >> i & 1) && (i == due || lookahead->is_stalled);
+      const bool is_tried = is_taken || !(lookahead->untested >> i & 1);
       if (!is_tried || (state->placed >> i & 1) || call->complete < state->since)
         continue;
       if (forecast->count == FORECAST_STEPS)
         return;
       forecast_add(forecast, call, state->step);
       const uint32_t placed = state->placed | 1u << i;
-      if (is_taken && (uint32_t)__builtin_popcount(placed) <= outlook->depth &&
+      if (is_taken && (uint32_t)__builtin_popcount(placed) <= lookahead->depth &&
           !is_expected(states, count, placed))
         states[count++] = (struct expected_state){placed, forecast->count, MAX(state->since, call->invoke)};
     }

@@ -18,7 +18,7 @@ struct forecast {
 };
 
 /* What a search has yet to place. */
-struct outlook {
+struct lookahead {
   const struct call
       *calls[FORECAST_CALLS]; /* The next ones with a known outcome, in the order of invocation */
   uint32_t count;
@@ -33,6 +33,6 @@ struct outlook {
 void forecast_add(struct forecast *forecast, const struct call *call, uint32_t after);
 
 /* Appends the steps that the search will probably take. */
-void forecast_extend(struct forecast *forecast, const struct outlook *outlook);
+void forecast_extend(struct forecast *forecast, const struct lookahead *lookahead);
 
 #endif

@@ -224,8 +224,8 @@ struct object_model {
   /* For a model that must ask another program: returns false if apply() would have to wait. Optional. */
   bool (*has_answer)(const struct object_state *state, const struct call *call);
   /* Gets the answers to a forecast that begins in this state. Required with has_answer(). */
-  void (*foresee)(const struct object_state *state, const struct forecast *forecast);
-  bool follows_changes; /* True if foresee() can use the steps that follow another. */
+  void (*prefetch)(const struct object_state *state, const struct forecast *forecast);
+  bool follows_changes; /* True if prefetch() can use the steps that follow another. */
   /* Guesses from the earlier answers. A wrong guess only costs time. Optional, but required with
    * has_answer(). */
   enum change_guess (*guess_change)(const struct object_model *model, const struct call *call);

@@ -179,26 +179,26 @@ static bool is_left_untested(const struct order_search *search, uint32_t call) {
 }
 
 /* Has the model answer the call, together with those that will probably follow. */
-static void foresee(const struct order_search *search, uint32_t wanted) {
+static void prefetch(const struct order_search *search, uint32_t wanted) {
   const struct call *calls = search->part->calls;
-  struct outlook outlook = {.is_stalled = search->stalled >= STALLED_BRIEFLY,
-                            .limit = calls[search->due[MAX(search->furthest, search->now.due)]].complete};
+  struct lookahead lookahead = {.is_stalled = search->stalled >= STALLED_BRIEFLY,
+                                .limit = calls[search->due[MAX(search->furthest, search->now.due)]].complete};
   if (search->model->follows_changes)
-    outlook.depth = outlook.is_stalled ? DEPTH_STALLED : DEPTH_AHEAD;
+    lookahead.depth = lookahead.is_stalled ? DEPTH_STALLED : DEPTH_AHEAD;
   for (uint32_t call = search->links[search->definite].next;
-       call != search->definite && outlook.count < FORECAST_CALLS; call = search->links[call].next) {
+       call != search->definite && lookahead.count < FORECAST_CALLS; call = search->links[call].next) {
     if (search->is_noop[call])
       continue;
     const enum change_guess guess = search->model->guess_change(search->model, &calls[call]);
-    outlook.changes |= (uint32_t)(guess != CHANGES_SELDOM) << outlook.count;
-    outlook.untested |= (uint32_t)(guess == CHANGES_ALWAYS) << outlook.count;
-    outlook.calls[outlook.count++] = &calls[call];
+    lookahead.changes |= (uint32_t)(guess != CHANGES_SELDOM) << lookahead.count;
+    lookahead.untested |= (uint32_t)(guess == CHANGES_ALWAYS) << lookahead.count;
+    lookahead.calls[lookahead.count++] = &calls[call];
   }
   struct forecast forecast;
   forecast.count = 0;
   forecast_add(&forecast, &calls[wanted], 0);
-  forecast_extend(&forecast, &outlook);
-  search->model->foresee(&search->state, &forecast);
+  forecast_extend(&forecast, &lookahead);
+  search->model->prefetch(&search->state, &forecast);
 }
 
 static enum call_fit apply(struct order_search *search, uint32_t call) {
@@ -206,7 +206,7 @@ static enum call_fit apply(struct order_search *search, uint32_t call) {
   if (must_wait(search, call))
     return FIT_NOT;
   if (search->model->has_answer && !search->model->has_answer(&search->state, &search->part->calls[call]))
-    foresee(search, call);
+    prefetch(search, call);
   if (search->model->apply(&search->state, &search->part->calls[call]))
     return search->state.undo.bytes.size > mark ? FIT_CHANGE : FIT_NO_CHANGE;
   state_roll_back(&search->state, mark);

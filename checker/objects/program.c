@@ -104,7 +104,7 @@ struct batch {
   struct model_question questions[FORECAST_STEPS];
   uint32_t size;
   /* For each step from 1, and for the current state at 0: */
-  struct foreseen_state {
+  struct step_state {
     uint32_t state;    /* NONE if only the batch will show it */
     uint32_t question; /* As `after` of a question; NONE if the batch does not have it yet */
     bool is_dead;      /* The cache rejects that step, or one before it. */
@@ -134,27 +134,27 @@ static uint32_t add_question(const struct program_model *own, const struct forec
   return batch->steps[number].question = batch->size;
 }
 
-/* A step that the cache answers is asked only if a later one needs its state. */
+/* A step that the cache answers is sent only if a later one needs its state. */
 static void list_questions(const struct object_state *state, const struct forecast *forecast,
                            struct batch *batch) {
   struct program_model *own = model_of(state);
   batch->size = 0;
-  batch->steps[0] = (struct foreseen_state){current_state(state)};
+  batch->steps[0] = (struct step_state){current_state(state)};
   for (uint32_t i = 0; i < forecast->count; i++) {
     const struct forecast_step *step = &forecast->steps[i];
-    const struct foreseen_state before = batch->steps[step->after];
+    const struct step_state before = batch->steps[step->after];
     assert(step->after <= i && (step->after == 0 || own->known_calls));
     const struct cached_transition *known =
         before.state == NONE ? NULL : cached(own, before.state, key_of_call(own, step->call));
-    batch->steps[i + 1] = (struct foreseen_state){known ? known->next : NONE, NONE,
-                                                  before.is_dead || (known && known->next == NONE)};
+    batch->steps[i + 1] = (struct step_state){known ? known->next : NONE, NONE,
+                                              before.is_dead || (known && known->next == NONE)};
     if (!known && !before.is_dead)
       add_question(own, forecast, batch, i + 1);
   }
 }
 
 /* Asks nothing if the program has failed or the budget is spent. */
-static void foresee(const struct object_state *state, const struct forecast *forecast) {
+static void prefetch(const struct object_state *state, const struct forecast *forecast) {
   struct program_model *own = model_of(state);
   const int64_t began_ns = time_running_ns();
   if (own->failure.code != 0 || own->used_bytes > own->memory_limit || began_ns > state->budget->deadline_ns)
@@ -190,7 +190,7 @@ static const struct cached_transition *find_transition(const struct object_state
   const struct cached_transition *transition = cached(model_of(state), current_state(state), key);
   if (transition)
     return transition;
-  foresee(state, &(struct forecast){{{call}}, 1});
+  prefetch(state, &(struct forecast){{{call}}, 1});
   return cached(model_of(state), current_state(state), key);
 }
 
@@ -331,7 +331,7 @@ int check_with_program(const struct history *history, const struct check_options
                                     .enter = enter,
                                     .apply = apply,
                                     .has_answer = options->program->needs_single_requests ? NULL : has_answer,
-                                    .foresee = foresee,
+                                    .prefetch = prefetch,
                                     .guess_change = guess_change,
                                     .write_state = write_state,
                                     .give_reason = give_reason};

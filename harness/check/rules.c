@@ -6,6 +6,7 @@
 #include <sys/ioctl.h>
 #include <sys/wait.h>
 
+#include "harness/check/checked.h"
 #include "histories/canonical.h"
 #include "histories/jscan.h"
 
@@ -213,13 +214,6 @@ static int read_answers(struct rules *rules, int64_t budget_ns, struct error *er
 
 /* ---- The result ---- */
 
-static struct history *copy_of(const struct history *history) {
-  bool *keep = memset(xmalloc(history->count + 1), true, history->count + 1);
-  struct history *copy = history_subset(history, keep, NULL);
-  free(keep);
-  return copy;
-}
-
 /* A violation of the model stays the first. */
 static void add_violations(struct rules *rules, struct check_result *result) {
   struct survey *survey = &result->survey;
@@ -229,7 +223,7 @@ static void add_violations(struct rules *rules, struct check_result *result) {
                                         VERDICT_INVALID,
                                         "rules",
                                         .seconds = result->seconds,
-                                        .counterexample = copy_of(first->counterexample),
+                                        .counterexample = history_copy(first->counterexample),
                                         .explanation = xstrdup(first->explanation),
                                         .anomaly = BROKEN_RULE,
                                         .phenomenon = first->phenomenon,
@@ -242,7 +236,7 @@ static void add_violations(struct rules *rules, struct check_result *result) {
   if (survey->count == 0 && !anomaly_is_rule(result->anomaly))
     survey->kinds[survey->count++] =
         (struct anomaly_kind){result->anomaly, result->phenomenon, 1,
-                              result->counterexample ? copy_of(result->counterexample) : history_new(),
+                              result->counterexample ? history_copy(result->counterexample) : history_new(),
                               xstrdup(result->explanation ?: "")};
   memcpy(survey->kinds + survey->count, rules->kinds, rules->kind_count * sizeof *rules->kinds);
   survey->count += rules->kind_count;
@@ -261,13 +255,10 @@ static int apply_rules(const struct model_command *command, const struct history
     status = read_answers(&rules, budget_ns, error);
   user_program_stop(&rules.program);
   result->seconds += time_seconds_since(began_ns);
-  if (status == 0 && rules.kind_count > 0) {
+  if (status == 0 && rules.kind_count > 0)
     add_violations(&rules, result);
-  } else if (status == 0 && rules.checked == 0 && result->verdict == VERDICT_VALID) {
-    free(result->explanation);
-    result->explanation = xstrdup("the check found nothing to check, as its last line says");
-    result->verdict = VERDICT_VACUOUS;
-  }
+  else if (status == 0 && rules.checked == 0 && result->verdict == VERDICT_VALID)
+    checked_make_vacuous(result, "the check found nothing to check, as its last line says");
   for (uint32_t i = 0; i < rules.kind_count; i++) {
     history_free(rules.kinds[i].counterexample);
     free(rules.kinds[i].explanation);

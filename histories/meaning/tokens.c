@@ -88,7 +88,7 @@ static uint64_t sum_of(struct token_survey *survey, struct text json) {
 }
 
 static struct lock_call call_at(struct token_survey *survey, size_t position) {
-  /* With this function, a result under another key is no error. The user of the meaning reports it. */
+  /* With this function, a result under another key is not an error. The user of the meaning reports it. */
   static const struct function any_write = {.effect = EFFECT_BLIND};
   const struct operation *operation = &survey->history->operations[position];
   const enum known_function function = function_named(operation->arguments->function);
@@ -229,7 +229,7 @@ static bool are_confirmations(const struct token_survey *survey, bool is_passed_
   return !is_passed_back && (are_codes || !survey->varies_in_key);
 }
 
-/* Returns RETURNS_GUESSED if the results are no tokens. */
+/* Returns RETURNS_GUESSED if the results are not tokens. */
 static enum returns guess_tokens(const struct token_survey *survey, bool is_passed_back) {
   /* Earlier releases of Assay passed nothing back, and their runs keep their verdicts. */
   if (survey->history->conventions.is_of_run && !is_passed_back)

@@ -77,7 +77,7 @@ static void add_arguments(const struct history *history, const struct objects *o
     const struct operation *operation = &history->operations[call->operation];
     if (!text_equal(operation->arguments->function, form->name))
       continue;
-    /* A run passes the result of an acquire to its release, even if that is no token. */
+    /* A run passes the result of an acquire to its release, even if that is not a token. */
     if (objects_function(objects, call) == FUNCTION_RELEASE &&
         (objects->meaning.readings[call->operation].has_token || history->conventions.is_of_run))
       continue;

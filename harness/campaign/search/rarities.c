@@ -64,7 +64,7 @@ static struct rarity *rarity_named(struct rarities *rarities, const char *name) 
 }
 
 void rarities_record(struct rarities *rarities, const struct planned_run *run, const json_t *result) {
-  bool has_missed_aim = run->rarity != NULL;
+  bool has_missed_target = run->rarity != NULL;
   const json_t *row;
   size_t i;
   rarities->runs++;
@@ -76,12 +76,12 @@ void rarities_record(struct rarities *rarities, const struct planned_run *run, c
                                 : NULL;
     if (!rarity)
       continue;
-    has_missed_aim &= rarity->name != run->rarity;
+    has_missed_target &= rarity->name != run->rarity;
     rarity->tries++;
     planned_run_free(rarity->plan);
     copy_plan(run, rarity->plan);
   }
   /* One that was reached by luck must not take all repetitions. */
-  if (has_missed_aim)
+  if (has_missed_target)
     rarity_named(rarities, run->rarity)->tries++;
 }

@@ -19,7 +19,7 @@ struct trial {
   int64_t lag_ns;      /* time allowed for a replica to catch up */
   int64_t serve_by_ns; /* deadline for a correct response to the first request */
   int crashed;         /* index of the node that exited unexpectedly, or -1 */
-  char token[256];     /* what the last acquire returned, as JSON; empty if that is no token */
+  char token[256];     /* what the last acquire returned, as JSON; empty if that is not a token */
   uv_loop_t loop;
   uv_timer_t pulse; /* wakes the loop so that waiting code can check its deadline */
   struct cluster *cluster;

@@ -24,7 +24,7 @@ run() { "$assay" run "${flags[@]}" --time 1s --nemesis none "$@"; }
 result() { jq -e "$1" store/latest/result.json >/dev/null || fail "the result is not $1: $(jq -c .findings store/latest/result.json)"; }
 violations() { result "[.findings[] | select(.status == \"violated\") | .class] | sort == $1"; }
 
-# Words of an assertion are no error of the node.
+# Words of an assertion are not an error of the node.
 describe 'say "thread a panicked at ERROR" always true true; say "never ever" sometimes true true; say "never, ever" sometimes false false; echo took over' : \
   'model register' 'log-errors ERROR' 'log-sometimes takeover took over' 'log-never words panicked at'
 expect 0 '' run --require assertion:takeover,assertion:thread-a-panicked-at-ERROR
