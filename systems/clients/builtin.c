@@ -26,6 +26,7 @@
 struct pending_request {
   struct question question;
   struct client *client;
+  struct inquiry *inquiry;      /* NULL unless the request has an open connection of its own */
   struct pending_request *next; /* in arrival order, which is also deadline order */
   int64_t number;               /* the logical client, or -1 if the request names none */
   int64_t until_ns;
@@ -40,6 +41,12 @@ struct connection {
   struct client *client;
   void *speaker;  /* the protocol's state; NULL until connected */
   unsigned ready; /* ASKED_BIT mask of the functions that may be sent */
+};
+
+struct inquiry {
+  struct tcp_stream tcp;
+  struct pending_request *pending;
+  struct bytes response;
 };
 
 struct client {
@@ -228,6 +235,60 @@ static void dial(struct client *client) {
   tcp_dial(&connection->tcp, &kind, &client->loop, (struct sockaddr *)&client->address, NULL, 0);
 }
 
+/* ---- A connection for one query of the role ---- */
+
+static void on_inquiry_closed(struct tcp_stream *tcp) {
+  struct inquiry *inquiry = CONTAINER_OF(tcp, struct inquiry, tcp);
+  bytes_free(&inquiry->response);
+  free(inquiry);
+}
+
+/* Ends the query with `error`, or with the node's response if that is NULL. */
+static void end_inquiry(struct inquiry *inquiry, const char *error) {
+  struct pending_request *pending = inquiry->pending;
+  bytes_append_u8(&inquiry->response, 0);
+  if (error)
+    question_refuse(&pending->question, error);
+  else
+    pending->client->protocol->take_role(&pending->question, (const char *)inquiry->response.data);
+  pending->inquiry = NULL;
+  tcp_close(&inquiry->tcp);
+}
+
+static size_t measure_inquiry(const struct tcp_stream *, const unsigned char *, size_t size) {
+  return size;
+}
+
+static void on_inquiry_data(struct tcp_stream *tcp, const unsigned char *data, size_t size) {
+  bytes_append(&CONTAINER_OF(tcp, struct inquiry, tcp)->response, data, size);
+}
+
+static void on_inquiry_connected(struct tcp_stream *tcp) {
+  const struct client *client = CONTAINER_OF(tcp, struct inquiry, tcp)->pending->client;
+  bytes_append_format(&tcp->output, "%s", client->protocol->role_request);
+  tcp_flush(tcp);
+}
+
+static void on_inquiry_ended(struct tcp_stream *tcp, const char *) {
+  struct inquiry *inquiry = CONTAINER_OF(tcp, struct inquiry, tcp);
+  end_inquiry(inquiry, inquiry->response.size > 0 ? NULL : uv_strerror(tcp->status));
+}
+
+static void begin_inquiry(struct pending_request *pending) {
+  static const struct tcp_stream_kind kind = {.measure = measure_inquiry,
+                                              .frame = on_inquiry_data,
+                                              .malformed = on_inquiry_data,
+                                              .connected = on_inquiry_connected,
+                                              .refused = on_inquiry_ended,
+                                              .ended = on_inquiry_ended,
+                                              .closed = on_inquiry_closed};
+  struct client *client = pending->client;
+  pending->sent = true;
+  pending->inquiry = xcalloc(1, sizeof *pending->inquiry);
+  pending->inquiry->pending = pending;
+  tcp_dial(&pending->inquiry->tcp, &kind, &client->loop, (struct sockaddr *)&client->address, NULL, 0);
+}
+
 /* -- Requests -------------------------------------------------------------------------------------------- */
 
 static int find_function(const struct jscan_string *name) {
@@ -295,7 +356,10 @@ static void take_line(struct client *client, const char *line, size_t size) {
   *(client->last ? &client->last->next : &client->first) = pending;
   client->last = pending;
   client->unreported++;
-  send_if_ready(pending);
+  if (function == ASKED_PRIMARY && client->protocol->role_request)
+    begin_inquiry(pending);
+  else
+    send_if_ready(pending);
 }
 
 static void on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer) {
@@ -331,7 +395,9 @@ static void expire_requests(struct client *client, int64_t now_ns) {
   for (struct pending_request *pending = client->first; pending && now_ns >= pending->until_ns;
        pending = pending->next) {
     late = late || !pending->reported;
-    if (pending->sent)
+    if (pending->inquiry)
+      end_inquiry(pending->inquiry, "timeout");
+    else if (pending->sent)
       report_result(pending, lost_type(pending->question.function), "error", text_of("\"timeout\""));
     else if (!pending->reported)
       question_refuse(&pending->question, "timeout");

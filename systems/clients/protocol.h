@@ -57,6 +57,10 @@ struct protocol {
   void (*gather)(void *speaker, struct bytes *out);
   /* Called when the connection ends. Must call question_lose() for all pending questions. */
   void (*end)(void *speaker);
+  /* For a node that tells its role only on a connection of its own, as ZooKeeper does. The query `primary`
+   * then sends `role_request` there, and `take_role` gets all that the node sent before it hung up. */
+  const char *role_request;
+  void (*take_role)(struct question *question, const char *response);
 };
 
 extern const struct protocol protocol_etcd, protocol_zookeeper;

@@ -1,4 +1,5 @@
 /* zookeeper.c: the built-in ZooKeeper client. A register is a znode below the root. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -87,9 +88,87 @@ static void send_request(struct question *question, enum jute_operation operatio
   free(value);
 }
 
+/* The digest of one server's registers. It reads them without a sync, and leaves out transaction ids, which
+ * each new or expired session advances. */
+struct digest {
+  struct question *question;
+  size_t unanswered, registers;
+  uint64_t sum; /* of the registers' hashes, because servers list their children in different orders */
+  int32_t error;
+};
+
+struct digest_part {
+  struct digest *digest;
+  uint64_t path_hash;
+};
+
+static void count_response(struct digest *digest, int32_t error) {
+  if (error != JUTE_OK)
+    digest->error = error;
+  if (--digest->unanswered > 0)
+    return;
+  char text[80];
+  snprintf(text, sizeof text, "\"%016" PRIx64 " of %zu znodes\"", digest->sum, digest->registers);
+  if (digest->error != JUTE_OK)
+    question_lose(digest->question, jute_error_name(digest->error));
+  else
+    question_answer(digest->question, text_of(text));
+  free(digest);
+}
+
+static void on_digest_part(void *context, int32_t error, struct text value) {
+  struct digest_part *part = context;
+  if (error == JUTE_OK) {
+    part->digest->sum += checksum_fold(part->path_hash, value.data ?: "", value.size);
+    part->digest->registers++;
+  }
+  /* A server that catches up can delete a znode that it has just listed. */
+  count_response(part->digest, error == JUTE_NO_NODE ? JUTE_OK : error);
+  free(part);
+}
+
+static void read_digest_part(struct digest *digest, struct jute_text name) {
+  const struct speaker *speaker = digest->question->speaker;
+  char *path;
+  if (asprintf(&path, "/%.*s", (int)name.size, name.text) < 0)
+    abort();
+  if (strcmp(path, "/zookeeper") != 0) { /* the server's own znode */
+    struct digest_part *part = xmalloc(sizeof *part);
+    *part = (struct digest_part){digest, checksum_fold(0, path, strlen(path) + 1)};
+    digest->unanswered++;
+    zookeeper_call(speaker->calls, &(struct zookeeper_request){.operation = JUTE_GET, .path = path},
+                   on_digest_part, part);
+  }
+  free(path);
+}
+
+static void on_listed(void *context, int32_t error, struct text listing) {
+  struct digest *digest = xmalloc(sizeof *digest);
+  *digest = (struct digest){.question = context, .unanswered = 1};
+  if (error == JUTE_OK) {
+    struct jute_answer answer = {.body = reader_make(listing.data, listing.size)};
+    struct jute_text name;
+    for (int32_t left = jute_read_children(&answer); left > 0 && jute_read_path(&answer, &name); left--)
+      read_digest_part(digest, name);
+  }
+  count_response(digest, error);
+}
+
+/* Takes the response to the command srvr, which needs no session. During an election it has no mode. */
+static void take_role(struct question *question, const char *response) {
+  const bool leads = strstr(response, "\nMode: leader\n") || strstr(response, "\nMode: standalone\n");
+  if (strstr(response, "\nMode: ") || strstr(response, "not currently serving"))
+    question_answer(question, text_of(leads ? "true" : "false"));
+  else
+    question_refuse(question, response);
+}
+
 static void ask(void *context, struct question *question) {
-  (void)context;
-  if (question->function == ASKED_WRITE)
+  const struct speaker *speaker = context;
+  if (question->function == ASKED_DIGEST)
+    zookeeper_call(speaker->calls, &(struct zookeeper_request){.operation = JUTE_CHILDREN, .path = "/"},
+                   on_listed, question);
+  else if (question->function == ASKED_WRITE)
     send_request(question, JUTE_SET);
   else if (question->function == ASKED_DELETE)
     send_request(question, JUTE_DELETE);
@@ -99,10 +178,13 @@ static void ask(void *context, struct question *question) {
 
 const struct protocol protocol_zookeeper = {.name = "zookeeper",
                                             .functions = ASKED_BIT(ASKED_WRITE) | ASKED_BIT(ASKED_READ) |
-                                                         ASKED_BIT(ASKED_DELETE) | ASKED_BIT(ASKED_EXISTS),
+                                                         ASKED_BIT(ASKED_DELETE) | ASKED_BIT(ASKED_EXISTS) |
+                                                         ASKED_BIT(ASKED_PRIMARY) | ASKED_BIT(ASKED_DIGEST),
                                             .begin = begin,
                                             .measure = jute_frame,
                                             .received = received,
                                             .ask = ask,
                                             .gather = gather,
-                                            .end = end};
+                                            .end = end,
+                                            .role_request = "srvr",
+                                            .take_role = take_role};

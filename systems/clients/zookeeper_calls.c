@@ -109,6 +109,9 @@ static const char *take_answer(struct zookeeper_calls *calls, const unsigned cha
   if (calls->count == 0 || calls->expected[calls->first].xid != answer.xid)
     return "response out of order";
   const enum jute_operation operation = calls->expected[calls->first].operation;
+  if (operation == JUTE_CHILDREN)
+    value =
+        (struct jute_text){(const char *)frame + size - reader_left(&answer.body), reader_left(&answer.body)};
   if (answer.error == JUTE_OK && ((operation == JUTE_GET && !jute_read_path(&answer, &value)) ||
                                   (operation == JUTE_CHILDREN && !is_listing(&answer))))
     return "malformed response";

@@ -22,8 +22,8 @@ struct zookeeper_request {
   bool sync; /* make the server catch up with the leader first */
 };
 
-/* Receives a result. `error` is a ZooKeeper error code (enum jute_error). `value` is the data of a get, valid
- * during the callback. */
+/* Receives a result. `error` is a ZooKeeper error code (enum jute_error). `value` is the data of a get, or
+ * the encoded listing for jute_read_children(), and is valid during the callback. */
 typedef void zookeeper_done(void *context, int32_t error, struct text value);
 
 /* Starts a request. `done` is called once, from one of the functions below or zookeeper_calls_free(). */

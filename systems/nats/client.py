@@ -1,6 +1,7 @@
 """Client for NATS JetStream. A key is a subject. A register holds its last message, and a log has the offsets of the stream."""
 
 import base64
+import hashlib
 import json
 import os
 import socket
@@ -11,11 +12,14 @@ from typing import Any
 STREAM = "ASSAY"
 IS_LOG = os.environ.get("ASSAY_WORKLOAD") == "log"
 POLL_ENTRIES = 10
+DIGEST_BATCH = 5000
 WRITES = ("write", "append")
 NO_MESSAGE = 10037
 NO_STREAM = 10059
 NO_RESPONDERS = {"description": "no responders"}  # The server found no subscriber, and delivered nothing.
 TIMEOUT = 0.8 * float(os.environ.get("TIMEOUT", "5"))  # leaves time to report a time-out to Assay
+ROLE_TIMEOUT = min(TIMEOUT, 0.7)  # Only a leader responds, so a node that knows of none stays silent.
+IS_SINGLE = len(os.environ["NODES"].split()) == 1
 
 
 class Connection:
@@ -44,11 +48,15 @@ class Connection:
             raise ConnectionError("the server has closed the connection")
         return line.decode(errors="replace").rstrip()
 
-    def request(self, subject: str, body: str) -> Any:
-        """Returns JetStream's response. Each request has its own reply subject, because a leader change can yield two."""
+    def send(self, subject: str, body: str) -> str:
+        """Returns the reply subject. Each request has its own, because a leader change can yield two responses."""
         self.requests += 1
         reply = f"{self.inbox}.{self.requests}"
         self.socket.sendall(f"PUB {subject} {reply} {len(body)}\r\n{body}\r\n".encode())
+        return reply
+
+    def receive(self) -> tuple[str, list[str], str]:
+        """Returns the next message: MSG or HMSG, the other words of its first line, and its content."""
         while True:
             line = self.read_line()
             kind, *words = line.split(" ")
@@ -57,12 +65,18 @@ class Connection:
             elif kind == "-ERR":
                 raise ConnectionError(line)
             elif kind in ("MSG", "HMSG"):
-                message = self.read(int(words[-1]) + 2).decode().strip()
-                if words[0] != reply:
-                    continue
-                if kind == "MSG":
-                    return json.loads(message)
-                return {"error": NO_RESPONDERS if message == "NATS/1.0 503" else {"description": message}}
+                return kind, words, self.read(int(words[-1]) + 2).decode(errors="backslashreplace").strip()
+
+    def request(self, subject: str, body: str) -> Any:
+        """Returns JetStream's response."""
+        reply = self.send(subject, body)
+        while True:
+            kind, words, message = self.receive()
+            if words[0] != reply:
+                continue
+            if kind == "MSG":
+                return json.loads(message)
+            return {"error": NO_RESPONDERS if message == "NATS/1.0 503" else {"description": message}}
 
 
 def create_stream(connection: Connection) -> Any:
@@ -123,7 +137,61 @@ def poll(connection: Connection, key: str, offset: int) -> dict[str, Any]:
     return {"type": "ok", "value": entries}
 
 
+def is_local(info: dict[str, Any]) -> bool:
+    """Tells whether this node leads the stream or consumer that `info` describes."""
+    return IS_SINGLE or info.get("cluster", {}).get("leader") == os.environ["NAME"]
+
+
+def primary(connection: Connection) -> dict[str, Any]:
+    connection.socket.settimeout(ROLE_TIMEOUT)
+    info = connection.request(f"$JS.API.STREAM.INFO.{STREAM}", "")
+    connection.socket.settimeout(TIMEOUT)
+    return {"type": "ok", "value": "error" not in info and is_local(info)}
+
+
+def hash_messages(connection: Connection, consumer: str) -> dict[str, Any]:
+    """Hashes the offset, subject and content of each message that the consumer delivers."""
+    total, count = hashlib.sha256(), 0
+    while True:
+        reply = connection.send(f"$JS.API.CONSUMER.MSG.NEXT.{STREAM}.{consumer}",
+                                json.dumps({"batch": DIGEST_BATCH, "no_wait": True}))
+        before = count
+        while count < before + DIGEST_BATCH:
+            _, words, message = connection.receive()
+            if words[0] == reply:  # a status, which ends the batch
+                break
+            if words[0].startswith("assay."):
+                offset = words[2].split(".")[5 if words[2].count(".") == 8 else 7]  # in the subject for acknowledgements
+                total.update(f"{offset} {words[0]} {message}\n".encode())
+                count += 1
+        if count > before:
+            continue
+        if not message.startswith("NATS/1.0 404"):
+            return {"type": "fail", "error": message}
+        return {"type": "ok", "value": f"{total.hexdigest()[:16]} of {count} messages"}
+
+
+def digest(connection: Connection) -> dict[str, Any]:
+    """Reads this node's own replica. Requests for messages go to the leader, but a consumer reads the replica of the node
+    that it runs on. NATS chooses that node at random, so this creates consumers until one is here."""
+    config = {"ack_policy": "none", "num_replicas": 1, "mem_storage": True}
+    deadline = time.monotonic() + TIMEOUT / 2
+    while time.monotonic() < deadline:
+        info = connection.request(f"$JS.API.CONSUMER.CREATE.{STREAM}", json.dumps({"stream_name": STREAM, "config": config}))
+        if "error" in info:
+            return {"type": "fail", "error": info["error"].get("description", str(info["error"]))}
+        outcome = hash_messages(connection, info["name"]) if is_local(info) else None
+        connection.send(f"$JS.API.CONSUMER.DELETE.{STREAM}.{info['name']}", "")
+        if outcome:
+            return outcome
+    return {"type": "fail", "error": "no consumer was placed on this node"}
+
+
 def perform(connection: Connection, operation: dict[str, Any]) -> dict[str, Any]:
+    if operation["f"] == "primary":
+        return primary(connection)
+    if operation["f"] == "digest":
+        return digest(connection)
     if operation["f"] in WRITES:
         return write(connection, operation["key"], operation["value"])
     if operation["f"] == "read":
