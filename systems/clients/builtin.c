@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "histories/jscan.h"
@@ -29,7 +30,7 @@ struct pending_request {
   struct inquiry *inquiry;      /* NULL unless the request has an open connection of its own */
   struct pending_request *next; /* in arrival order, which is also deadline order */
   int64_t number;               /* the logical client, or -1 if the request names none */
-  int64_t until_ns;
+  int64_t until_ns, patient_until_ns;
   bool sent;     /* passed to the protocol */
   bool done;     /* the protocol has finished with it */
   bool reported; /* its result was printed, possibly because of a timeout */
@@ -156,16 +157,17 @@ static void on_closed(struct tcp_stream *tcp) {
 }
 
 /* Closes the connection and schedules a reconnect. Sent mutations get an unknown outcome, and all other
- * requests fail. */
+ * requests fail, unless they are unsent and within the protocol's patience. */
 static void drop_connection(struct client *client, const char *why) {
   struct connection *connection = client->connection;
   client->connection = NULL;
-  client->redial_ns = time_monotonic_ns() + REDIAL_NS;
+  const int64_t now_ns = time_monotonic_ns();
+  client->redial_ns = now_ns + REDIAL_NS;
   if (connection->speaker)
     client->protocol->end(connection->speaker);
   tcp_close(&connection->tcp);
   for (struct pending_request *pending = client->first; pending; pending = pending->next)
-    if (!pending->sent && !pending->reported)
+    if (!pending->sent && !pending->reported && now_ns >= pending->patient_until_ns)
       question_refuse(&pending->question, why);
 }
 
@@ -338,8 +340,13 @@ static bool read_line(struct pending_request *pending, size_t size, int *functio
 static void take_line(struct client *client, const char *line, size_t size) {
   struct pending_request *pending = xmalloc(sizeof *pending + size + 1);
   int function;
-  *pending = (struct pending_request){
-      .client = client, .number = -1, .until_ns = time_monotonic_ns() + client->limit_ns};
+  const int64_t now_ns = time_monotonic_ns();
+  /* Half of the limit leaves time to report the refusal instead of a timeout. */
+  *pending = (struct pending_request){.client = client,
+                                      .number = -1,
+                                      .until_ns = now_ns + client->limit_ns,
+                                      .patient_until_ns =
+                                          now_ns + MIN(client->protocol->patience_ns, client->limit_ns / 2)};
   memcpy(pending->line, line, size);
   pending->line[size] = '\0';
   const bool understood = read_line(pending, size, &function);

@@ -17,7 +17,15 @@
 
 /* The ways in which a fake server reacts to a request. Any other value is a gRPC status or a ZooKeeper error
  * code to return. */
-enum { ANSWERS = 0, REFUSES_CONNECTIONS = 1000, HANGS_UP_FIRST, HANGS_UP, SAYS_NOTHING, FAILS_SYNC };
+enum {
+  ANSWERS = 0,
+  REFUSES_CONNECTIONS = 1000,
+  HANGS_UP_FIRST,
+  HANGS_UP,
+  SAYS_NOTHING,
+  FAILS_SYNC,
+  IS_PAUSED
+};
 #define ZOOKEEPER_THROTTLED (-127)
 
 /* Returns false if the client has disconnected. */
@@ -57,6 +65,8 @@ static void be_etcd(int fd, int does) {
   }
 }
 
+static const char *srvr_response, *stored = "17", *children[3] = {"zookeeper", "a", "b"};
+
 static void be_zookeeper(int fd, int does) {
   const struct jute_connected accepted = {.timeout_ms = 4000, .session = {.id = 1}};
   unsigned char frame[4096];
@@ -64,6 +74,10 @@ static void be_zookeeper(int fd, int does) {
     const size_t size = (size_t)frame[2] << 8 | frame[3];
     struct jute_request request;
     struct bytes out = {0};
+    if (memcmp(frame, "srvr", 4) == 0) {
+      write_all(fd, srvr_response, strlen(srvr_response));
+      return;
+    }
     read_all(fd, frame + 4, size);
     jute_read_request(frame, size + 4, &request);
     if (does == (connected ? HANGS_UP : HANGS_UP_FIRST))
@@ -75,8 +89,10 @@ static void be_zookeeper(int fd, int does) {
                   NULL);
     else if (does == JUTE_NO_NODE && request.operation == JUTE_SYNC)
       jute_answer(&out, request.xid, JUTE_OK, NULL);
+    else if (does == ANSWERS && request.operation == JUTE_CHILDREN)
+      jute_answer_children(&out, request.xid, children, ARRAY_SIZE(children));
     else if (does != SAYS_NOTHING)
-      jute_answer(&out, request.xid, does, request.operation == JUTE_GET ? "17" : NULL);
+      jute_answer(&out, request.xid, does, request.operation == JUTE_GET ? stored : NULL);
     write_all(fd, out.data, out.size);
     bytes_free(&out);
   }
@@ -96,9 +112,9 @@ static pid_t start_server(const char *system, int does) {
   if (does != REFUSES_CONNECTIONS)
     cr_assert_eq(listen(listener, 8), 0);
   const pid_t server = fork();
-  for (int fd; server == 0 && (fd = accept(listener, NULL, NULL)) >= 0; close(fd))
+  for (int fd; server == 0 && does != IS_PAUSED && (fd = accept(listener, NULL, NULL)) >= 0; close(fd))
     (strcmp(system, "etcd") == 0 ? be_etcd : be_zookeeper)(fd, does);
-  if (server == 0) /* accept() failed, because the socket does not listen */
+  if (server == 0) /* it is paused, or accept() failed, because the socket does not listen */
     pause();
   close(listener);
   return server;
@@ -188,4 +204,61 @@ Test(builtin, each_logical_client_gets_its_own_result) {
   cr_expect(strstr(answer, "{\"type\":\"unsupported\"}\n"), "%s", answer);
   kill(server, SIGKILL);
   waitpid(server, NULL, 0);
+}
+
+struct printed {
+  char text[300];
+};
+
+static struct printed ask_zookeeper(int does, const char *line) {
+  struct printed printed;
+  const pid_t server = start_server("zookeeper", does);
+  run_client("zookeeper", line, printed.text, sizeof printed.text);
+  kill(server, SIGKILL);
+  waitpid(server, NULL, 0);
+  return printed;
+}
+
+Test(builtin, zookeeper_tells_its_role_without_a_session) {
+  static const struct {
+    int does;
+    const char *response, *wanted;
+  } cases[] = {
+      {HANGS_UP_FIRST, "Zxid: 0x100000002\nMode: leader\nNode count: 5\n", "\"ok\",\"value\":true"},
+      {HANGS_UP_FIRST, "Zxid: 0x2\nMode: standalone\nNode count: 5\n", "\"ok\",\"value\":true"},
+      {HANGS_UP_FIRST, "Zxid: 0x100000002\nMode: follower\nNode count: 5\n", "\"ok\",\"value\":false"},
+      {HANGS_UP_FIRST, "This ZooKeeper instance is not currently serving requests\n",
+       "\"ok\",\"value\":false"},
+      {HANGS_UP_FIRST, "srvr is not executed because it is not in the whitelist.\n",
+       "\"fail\",\"error\":\"srvr is"},
+      {REFUSES_CONNECTIONS, "", "\"fail\",\"error\":\"connection refused"},
+      {IS_PAUSED, "", "\"fail\",\"error\":\"timeout"},
+  };
+  setenv("TIMEOUT", "2", 1);
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    srvr_response = cases[i].response;
+    const struct printed printed = ask_zookeeper(cases[i].does, "{\"f\":\"primary\"}\n");
+    cr_expect(strstr(printed.text, cases[i].wanted), "%zu: %s", i, printed.text);
+  }
+}
+
+Test(builtin, the_digest_of_zookeeper_depends_on_its_data_alone) {
+  const char *const line = "{\"f\":\"digest\"}\n";
+  const struct printed first = ask_zookeeper(ANSWERS, line);
+  cr_expect(strstr(first.text, "of 2 znodes"), "%s", first.text);
+  children[1] = "b", children[2] = "a";
+  cr_expect_str_eq(ask_zookeeper(ANSWERS, line).text, first.text);
+  stored = "18";
+  cr_expect_str_neq(ask_zookeeper(ANSWERS, line).text, first.text);
+  stored = "17", children[1] = "c";
+  cr_expect_str_neq(ask_zookeeper(ANSWERS, line).text, first.text);
+  cr_expect(strstr(ask_zookeeper(HANGS_UP, line).text, "\"fail\""));
+}
+
+Test(builtin, a_request_waits_while_zookeeper_refuses_sessions) {
+  setenv("TIMEOUT", "10", 1);
+  const int64_t began_ns = time_monotonic_ns();
+  const struct printed printed = ask_zookeeper(HANGS_UP_FIRST, WRITE);
+  cr_expect(strstr(printed.text, "\"fail\"") && !strstr(printed.text, "timeout"), "%s", printed.text);
+  cr_expect_geq(time_monotonic_ns() - began_ns, 500 * NS_PER_MS);
 }
