@@ -10,7 +10,7 @@ export XDG_CACHE_HOME=$scratch/cache
 
 run() { # MSYNC TIME
   CLIENT=observer MSYNC=$1 "$ASSAY_BIN/assay" run --system hdfs --nemesis none --client-processes 1 --time "$2" \
-    --stop-at-first --json --store "$scratch/store" | tail -n 1 >"$scratch/$1.json"
+    --consistency linearizable --stop-at-first --json --store "$scratch/store" | tail -n 1 >"$scratch/$1.json"
 }
 
 "$ASSAY_BIN/assay" system fetch hdfs
