@@ -2,7 +2,6 @@
 # Tests that a shipped system passes with its defaults, and that flags still show what it does not promise.
 #   defaults_test.sh SYSTEM
 source "$(dirname "$0")/../../harness/test/e2e/lib.sh"
-setup_list=gallery
 here=$(dirname "$0")
 run=("$assay" run --system "$1" --store "$store")
 
@@ -14,13 +13,13 @@ expect_queries() { # LEVEL
 
 case $1 in
 nats)
-  needs namespaces fuse nats-server
+  setup_list=gallery needs namespaces fuse nats-server
   expect 0 '' /usr/bin/python3 -B "$here/nats_digest_test.py" "$(command -v nats-server)"
   expect_queries writes
-  expect 1 'Lost data' "${run[@]}" --nemesis disk-power-loss-all --time 10s
+  expect 1 'Lost (or unexpected )?data' "${run[@]}" --nemesis disk-power-loss-all --time 10s
   ;;
 redis)
-  needs namespaces redis-server
+  setup_list=gallery needs namespaces redis-server
   expect 0 '' "${run[@]}" --time 10s
   expect 1 '' "${run[@]}" --nemesis partition-primary --time 30s
   ;;
