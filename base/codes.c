@@ -46,6 +46,8 @@ const struct warning_kind warning_kinds[] = {
     {"unchecked-locks", LINE_GAP},
     {"client-exits", LINE_GAP},
     {"incomplete-probe", LINE_GAP},
+    {"failover-losses", LINE_NOTE},
+    {"fast-time", LINE_NOTE},
     {"idle-faults", LINE_NOTE},
     {"isolated-writes", LINE_NOTE},
     {"late-writes", LINE_NOTE},
@@ -66,6 +68,7 @@ const struct warning_kind warning_kinds[] = {
     {"several-primaries", LINE_NOTE},
     {"silent-nodes", LINE_NOTE},
     {"tolerated-crash", LINE_NOTE},
+    {"true-clocks", LINE_NOTE},
     {"unseen-sync", LINE_NOTE},
     {"unsupported-call", LINE_NOTE},
 

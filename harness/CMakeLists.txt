@@ -52,8 +52,8 @@ harness_sources(judge assertions.c bounds.c class.c errors.c evidence.c recurren
 harness_sources(judge/features features.c mounts.c violations.c)
 harness_sources(judge/places coverage.c suspects.c)
 harness_sources(judge/situations admin.c asserted.c chosen.c faults.c load.c recorded.c rows.c situations.c traffic.c)
-harness_sources(judge/verdict assertions.c client_exits.c disk_limits.c crashes.c credentials.c effects.c files.c findings.c history.c images.c judgement.c
-  locks.c members.c mounts.c reader.c remarks.c requested.c result.c strength.c upgrade.c verdict.c)
+harness_sources(judge/verdict assertions.c client_exits.c disk_limits.c crashes.c credentials.c effects.c fast_time.c files.c findings.c
+  history.c images.c judgement.c locks.c members.c mounts.c reader.c remarks.c requested.c result.c strength.c upgrade.c verdict.c)
 harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)
 harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
 harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)
@@ -68,10 +68,11 @@ harness_sources(run analysis.c client.c collect.c diagnose.c fault_commands.c gu
 harness_sources(run/runner children.c commands.c crowded.c events.c inspector.c marks.c overtime.c probing.c recovery_limit.c
   recovering.c recovery.c rejoin.c runner.c service.c space.c watch.c work.c)
 harness_sources(campaign rerun.c series.c)
-harness_sources(campaign/jobs capacity.c jobs.c overload.c)
+harness_sources(campaign/jobs capacity.c folder.c jobs.c overload.c)
 harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)
 harness_sources(campaign/search control.c earlier.c episodes.c findings.c gaps.c identity.c kinds.c known.c merge.c pacing.c pool.c
-  episode_faults.c report.c rarities.c rotation.c runs.c search.c strategy.c summary.c turns.c variations.c violations.c)
+  episode_faults.c fast_runs.c report.c rarities.c rotation.c runs.c search.c speeds.c strategy.c summary.c turns.c variations.c
+  violations.c)
 harness_sources(master masters.c)
 harness_sources(master/admin admin.c backup.c journal.c mount.c report.c)
 harness_sources(master/bench bench.c cases.c checker.c histogram.c load.c machine.c master.c report.c scale.c schedule.c work.c)

@@ -1,5 +1,5 @@
 add_library(assay-nemesis STATIC
-  nemesis.c nemesis_events.c nemesis_end.c nemesis_facts.c nemesis_logs.c nemesis_overtime.c
+  nemesis.c nemesis_events.c nemesis_end.c nemesis_facts.c nemesis_logs.c nemesis_overtime.c nemesis_speed.c
   admin/job.c admin/member_commands.c admin/standing.c admin/upgrade.c
   places/paths.c places/table.c places/coverage.c inject/crash_point.c cluster/disks.c
   inject/fault_ops.c inject/partition.c inject/process.c inject/link.c inject/clock.c inject/snapshot.c inject/disk.c
@@ -18,7 +18,7 @@ add_library(assay-nemesis STATIC
   disk/contents.c disk/descriptor.c disk/file_undo.c disk/page_cache.c
   disk/sync/sync_all.c disk/sync/sync_filter.c disk/sync/sync_listener.c disk/sync/write_back.c
   share/share.c share/daemon.c share/requests.c share/listings.c
-  clock/clock.c clock/host_clock.c clock/program.c clock/tracing.c)
+  clock/client_clock.c clock/clock.c clock/host_clock.c clock/program.c clock/tracing.c)
 target_link_libraries(assay-nemesis PUBLIC assay-systems assay-faults assay-histories assay-base PkgConfig::libuv
                       PRIVATE m Threads::Threads PkgConfig::fuse3 PkgConfig::jansson PkgConfig::libnl_3_0 PkgConfig::libnl_route_3_0 PkgConfig::libnftables)
 

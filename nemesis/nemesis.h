@@ -102,6 +102,8 @@ struct cluster_options {
   unsigned
       /* CAPABILITY_BITs that the selected faults need. Costly capabilities are set up only if listed. */
       needs;
+  /* If it is above 1, all clocks run that many times as fast until the last heal. Only for local nodes. */
+  int64_t speed;
   size_t nodes; /* Number of nodes, from 1 to CLUSTER_NODES_MAX. */
   /* The system to run; NULL for the reference master. Must outlive the cluster. */
   const struct system_description *system;
@@ -130,6 +132,17 @@ const char *cluster_lacks(const struct cluster *cluster, enum capability capabil
 /* Returns why clock faults cannot reach the programs that bypass the shim, or NULL. It is known only for a
  * cluster that needs CAN_CLOCK. */
 const char *cluster_lacks_clock_tracer(const struct cluster *cluster);
+
+/* A cluster with a `speed` has this file in its directory, from which client programs read its time. */
+#define CLIENT_CLOCK_FILE "client-clock"
+
+/* Gives that time to all programs that the caller starts from now on. The caller keeps the true time. It
+ * closes
+ * `*clock` also after an error. `directory` must be absolute. */
+struct client_clock;
+int client_clock_open(const char *directory, const struct system_description *system,
+                      struct client_clock **clock, struct error *error);
+void client_clock_close(struct client_clock *clock); /* Accepts NULL. */
 
 /* ---- Members of the journal ---- */
 
@@ -261,6 +274,8 @@ int cluster_kill(struct cluster *cluster, size_t node, struct error *error);
  * to kill a node returns ERR_TIMEOUT, and an exit status other than 0 is a crash. For other systems only a
  * fatal signal such as SIGABRT is a crash. */
 int cluster_stop_many(struct cluster *cluster, const bool *nodes, struct error *error);
+/* Does the same for all nodes, but waits for at most `stop_ns`. */
+int cluster_stop_all(struct cluster *cluster, int64_t stop_ns, struct error *error);
 int cluster_stop(struct cluster *cluster, size_t node, struct error *error);
 int cluster_pause(struct cluster *cluster, size_t node, struct error *error); /* Sends SIGSTOP. */
 int cluster_resume(struct cluster *cluster, size_t node, struct error *error);
@@ -412,6 +427,9 @@ struct nemesis;
  *
  * {"event": "places", "places": […], "full": false} has the coverage of crash points at
  * the end.
+ *
+ * {"event": "true-rate", "unreached": …, "doubt": …} ends fast time. "unreached" says why some clock did not
+ * run fast, and "doubt" why fast time may explain wrong data. Both are absent if there is no such reason.
  *
  * {"event": "error", "message": …} reports a harness failure: the history cannot be written.
  *

@@ -150,6 +150,7 @@ static void on_stop(uv_timer_t *timer) {
   int status = restore(nemesis, &error);
   if (status == 0 && goes_on)
     status = give_up_members(nemesis, &members, &error);
+  nemesis_end_fast_time(nemesis);
   if (status == 0 && !nemesis->writer)
     error_set(&error, ERR_IO, "cannot write the nemesis history");
   nemesis->healed(nemesis->healed_context, error.code, &error);

@@ -155,6 +155,11 @@ void nemesis_emit_outside_volumes(struct nemesis *nemesis) {
          time_monotonic_ns());
 }
 
+void nemesis_emit_true_rate(struct nemesis *nemesis, const char *unreached, const char *doubt) {
+  emit(nemesis, json_pack("{s:s, s:s*, s:s*}", "event", "true-rate", "unreached", unreached, "doubt", doubt),
+       time_monotonic_ns());
+}
+
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis) {
   const int64_t now_ns = time_monotonic_ns();
   if (now_ns - nemesis->waiting_reported_ns < NS_PER_S)

@@ -152,6 +152,7 @@ void nemesis_emit_unavailable(struct nemesis *nemesis, const struct nemesis_opti
 /* Emits {"event": "places"} if the cluster tracks them. */
 void nemesis_emit_places(struct nemesis *nemesis);
 void nemesis_emit_outside_volumes(struct nemesis *nemesis);
+void nemesis_emit_true_rate(struct nemesis *nemesis, const char *unreached, const char *doubt);
 
 /* Emits {"event": "awaiting-clocks"}, at most once a second. */
 void nemesis_emit_awaiting_clocks(struct nemesis *nemesis);
@@ -163,5 +164,10 @@ void nemesis_emit_unrestored(struct nemesis *nemesis, const struct error *why);
 void nemesis_emit_node(struct nemesis *nemesis, size_t node, const char *state, const char *reason);
 /* Reports that a family of faults has turned out to be unavailable. */
 void nemesis_emit_omitted(struct nemesis *nemesis, const char *family, const char *reason);
+
+/* ---- nemesis_speed.c ---- */
+
+/* Returns the clocks to the true rate, if they run fast. Call it once, after the last heal. */
+void nemesis_end_fast_time(struct nemesis *nemesis);
 
 #endif

@@ -129,6 +129,8 @@ int replay_command(int argc, char **argv) {
        "use this schedule (default: the recorded one; --confirm prefers the shrunk one)", 0, 0},
       {"class", FLAG_STRING, &settings.request.class, "NAME",
        "look for this violation of the run (default: that of its headline)", 0, 0},
+      SPEED_FLAG(&settings.request.speed,
+                 "run the clocks at this speed, and stretch the schedule to it (default: as recorded)"),
       JOBS_FLAG(&settings.request.jobs),
       SYSTEM_FLAG(&settings.request.system),
       TRUST_FLAG(&settings.request.trust),

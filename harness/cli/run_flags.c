@@ -356,6 +356,8 @@ static int check(struct settings *s, struct error *error) {
     s->clients = settings_usual_clients(s);
   if (status == 0)
     status = check_seeds(s, error) ?: check_shard(s, error) ?: check_jobs(s, error) ?: choose_consistency(s, error) ?: choose_faults(s, error);
+  if (status == 0 && s->speed > 1)
+    status = settings_check_speed(s, error);
   if (status == 0)
     status = settings_resolve_names(s, error);
   const struct nemesis_options faults = {
@@ -427,7 +429,7 @@ static void warn_of_unused_flags(const struct settings *s, struct settings *give
       {!is_running && !s->cluster.system->reports_primary, " until-failover ",
        "the description lacks `questions primary`; use --fault-duration"},
       {is_running,
-       " old vagrant-directory crashes availability-transfer follow-up until-failover hold-isolated ",
+       " last-stop old vagrant-directory crashes availability-transfer follow-up until-failover hold-isolated ",
        "Assay does not control the nodes of a system that already runs"},
       {is_running &&
            (!has_commands(s) || (strcmp(s->nemesis, "none") == 0 && !s->schedule && s->paces.count == 0)),
@@ -454,12 +456,16 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
   *settings = settings_initial;
   settings->time_ns = settings->request_timeout_ns = settings->live_within_ns = 0;
   settings->rate = -1;
+  settings->speed = 0;
   const int code = parse_flags(settings, argc, argv);
   if (code >= 0)
     return code;
   struct error error = {0};
+  const bool has_speed = settings->speed != 0;
+  settings->speed = settings->speed ?: 1;
   struct settings given = *settings;
   settings->given = (struct given_flags){.nodes = given.cluster.nodes != 0,
+                                         .speed = has_speed,
                                          .seed = given.seed >= 0,
                                          .time = given.time_ns != 0,
                                          .clients = given.clients != 0,
@@ -494,6 +500,8 @@ int settings_parse(struct settings *settings, int argc, char **argv) {
                ? EXIT_USAGE
                : EXIT_HARNESS;
   }
+  if (settings->search_ns > 0 && !settings->jobs_name && jobs_suit_by_default(settings))
+    settings->jobs = JOBS_AUTO;
   warn_of_unused_flags(settings, &given);
   warn_about_coverage(settings);
   return -1;

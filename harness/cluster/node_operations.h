@@ -17,6 +17,7 @@ struct node_options {
   struct cluster *cluster;
   struct nemesis *nemesis;  /* Receives the nodes' facts. described_operations also accepts NULL. */
   const char *certificates; /* The directory of the TLS certificates, or NULL */
+  bool is_fast;             /* The nodes' clocks run fast, and so do their elections. */
   /* Reports whether the cluster is ready for load. `failure` is set if it never will be. */
   void (*settled)(void *context, bool settled, const char *failure);
   void (*emit)(void *context, json_t *event); /* Takes ownership of one of the events in owner.h. */

@@ -175,9 +175,8 @@ void owner_end(struct owner *owner) {
     return;
   owner->stopped = true;
   struct error error = {0};
-  bool all[CLUSTER_NODES_MAX];
-  memset(all, true, sizeof all);
-  if (cluster_stop_many(owner->cluster, all, &error) != 0) {
+  const int64_t stop_ns = owner->options.last_stop_ns ?: owner->options.cluster->system->stop_ns;
+  if (cluster_stop_all(owner->cluster, stop_ns, &error) != 0) {
     if (owner->options.cluster->system->traits.exits_cleanly)
       emit_error(owner, error.message);
     else
@@ -227,6 +226,7 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
       .pcap = options->pcap,
       .seed = options->nemesis.seed,
       .needs = fault_list_needs(options->nemesis.families, options->nemesis.seed) | scripted_needs,
+      .speed = options->speed,
       .nodes = (size_t)settings->nodes,
       .system = settings->system,
       .variables = (const char *const *)variables.items,
@@ -243,6 +243,9 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
   int status = cluster_new(loop, &wanted, cluster, error);
   words_free(&variables);
   words_free(&old);
+  if (status == 0 && options->speed > 1 && cluster_lacks(*cluster, CAN_CLOCK))
+    status = error_set(error, ERR_UNSUPPORTED, "--speed needs clocks that can be changed: %s",
+                       cluster_lacks(*cluster, CAN_CLOCK));
   if (status == 0 && settings->journal.is_shared)
     status = zookeeper_prepare(*cluster, settings, options->directory, error);
   return status;
@@ -338,6 +341,7 @@ static int open_nodes(struct owner *owner, struct error *error) {
                                      .cluster = owner->cluster,
                                      .nemesis = owner->nemesis,
                                      .certificates = options->certificates,
+                                     .is_fast = options->speed > 1,
                                      .settled = on_settled,
                                      .emit = emit,
                                      .context = owner};

@@ -14,7 +14,7 @@ struct client_settings {
   struct flag_list addresses, leave_out;
   struct tls_files tls;
   int64_t seed, join;
-  const char *bug, *certificates, *reads, *system;
+  const char *bug, *certificates, *reads, *system, *clock_of;
 };
 
 static int check(struct client_settings *settings, struct error *error) {
@@ -57,9 +57,13 @@ static int run(void *context, struct error *error) {
   options->seed = (uint64_t)settings->seed;
   struct declaration declaration = {0};
   options->declaration = &declaration;
-  const int exit_code = model_process_declare(options->system ?: system_own(), &declaration, error) == 0
-                            ? client_run(options)
-                            : ERR_UNAVAILABLE;
+  const struct system_description *system = options->system ?: system_own();
+  struct client_clock *clock = NULL;
+  status = model_process_declare(system, &declaration, error);
+  if (status == 0 && settings->clock_of)
+    status = client_clock_open(settings->clock_of, system, &clock, error);
+  const int exit_code = status == 0 ? client_run(options) : ERR_UNAVAILABLE;
+  client_clock_close(clock);
   declaration_free(&declaration);
   tls_context_free(options->tls);
   system_free((struct system_description *)options->system);
@@ -103,6 +107,8 @@ int client_command(int argc, char **argv) {
        "time after which an operation's outcome counts as unknown (default 2s)", 1e7, 600e9},
       {"live-within", FLAG_DURATION, &options->live_within_ns, "TIME",
        "restart a client that exits several times within this time (default: at least every 2s)", 0, 86400e9},
+      {"clock-of", FLAG_STRING, &s.clock_of, "RUN",
+       "give the client programs the fast time of the cluster in this directory", 0, 0},
       TLS_FLAGS(&s.tls),
       {"tls", FLAG_STRING, &s.certificates, "DIR", "use the TLS certificates that a run generated in DIR", 0,
        0},

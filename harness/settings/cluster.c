@@ -290,3 +290,17 @@ void cluster_settings_warn_of_access(const struct cluster_settings *settings, co
       settings->provider == PROVIDER_SSH ? "the hosts" : "them on this machine",
       system->ours ? "" : " and may be able to run programs there");
 }
+
+int cluster_settings_check_speed(const struct cluster_settings *settings, struct error *error) {
+  const struct system_description *system = settings->system;
+  const char *reason = NULL;
+  if (system->external)
+    reason = "Assay does not control the clocks of a system that already runs";
+  else if (settings->hosts.hosts.count > 0 || has_word(" ssh vagrant ", text_of(settings->provider_name)))
+    reason = "the clocks of other hosts cannot run that fast";
+  else if (system->traits.has_linked_client)
+    reason = "the client of the reference master keeps the true time";
+  else if (system->has_mounts)
+    reason = "the kernel keeps the true time for the caches and locks of mounts";
+  return reason ? error_set(error, ERR_BAD_INPUT, "omit --speed, because %s", reason) : 0;
+}

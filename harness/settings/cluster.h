@@ -123,6 +123,19 @@ struct cluster_settings {
       FLAG("synced-start", FLAG_BOOL, synced_start, NULL,                                                    \
            "no power loss takes what the nodes wrote in their first start", 0, 0)
 
+#define SPEED_MAX 64
+#define SPEED_FLAG(speed, help) FLAG("speed", FLAG_INT, speed, "N", help, 1, SPEED_MAX)
+
+#define RUN_TIME_FLAGS(speed, last_stop_ns)                                                                  \
+  SPEED_FLAG(                                                                                                \
+      speed,                                                                                                 \
+      "run all clocks of the system N times as fast until the last heal (default 1; a search learns it)"),   \
+      FLAG("last-stop", FLAG_DURATION, last_stop_ns, "TIME",                                                 \
+           "time for the nodes to exit at the end of the run (default: the description's stop)", 1e6, 600e9)
+
+/* Returns ERR_BAD_INPUT, with the reason, if some part of the system would keep the true time. */
+int cluster_settings_check_speed(const struct cluster_settings *settings, struct error *error);
+
 /* Validates the settings, resolves names and fills in defaults. Returns ERR_BAD_INPUT for invalid or
  * conflicting flags, and other errors if this machine lacks something. */
 int cluster_settings_check(struct cluster_settings *settings, struct error *error);

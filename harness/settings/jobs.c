@@ -36,3 +36,9 @@ int jobs_check_isolation(const struct settings *settings, struct error *error) {
         "files in /tmp or /dev/shm, unless the description has `tmp private` or `start` puts $RUN in their names";
   return shared ? error_set(error, ERR_BAD_INPUT, "omit --jobs, because the runs would share %s", shared) : 0;
 }
+
+/* Nodes on the host's network may have fixed ports. The rate of an endpoint such as --s3 limits a cost. */
+bool jobs_suit_by_default(const struct settings *settings) {
+  return settings->cluster.provider == PROVIDER_NETNS && !target_of(settings) &&
+         jobs_check_isolation(settings, NULL) == 0;
+}

@@ -23,6 +23,7 @@ const struct settings settings_initial = {
     .workload = "mixed",
     .reads_name = "primary",
     .seed = -1,
+    .speed = 1,
     .request_timeout_ns = 2 * NS_PER_S,
     .live_within_ns = 30 * NS_PER_S,
     .availability_response_ns = NS_PER_S,
@@ -115,6 +116,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       SEQUEL_FLAGS(&s->follow_ups, &s->until_failover_ns),
       HOLD_ISOLATED_FLAG(&s->hold_isolated_ns),
       PLACE_FLAGS(&s->places, &s->synced_start),
+      RUN_TIME_FLAGS(&s->speed, &s->last_stop_ns),
       {"seed", FLAG_INT, &s->seed, "N", "seed for the workload and the faults (default: random)", 0,
        (double)SEED_LIMIT},
       {"clients", FLAG_INT, &s->clients, "N",
@@ -309,6 +311,19 @@ struct consistency settings_level_of(const struct settings *settings, const char
   return level;
 }
 
+int settings_check_speed(const struct settings *settings, struct error *error) {
+  /* The nodes would keep a bound that is too long for them, and yet pass. */
+  if (settings->consistency.bound_ns > 0)
+    return error_set(error, ERR_BAD_INPUT, "omit --speed, because the bound of %s is in true time",
+                     consistency_name(settings->consistency).text);
+  return cluster_settings_check_speed(&settings->cluster, error);
+}
+
+int64_t settings_failover_wait_ns(const struct settings *settings) {
+  const int64_t wait_ms = system_scale_ns(settings->cluster.system, FAILOVER_WAIT_MAX_NS) / NS_PER_MS;
+  return wait_ms / settings->speed * NS_PER_MS;
+}
+
 int64_t settings_hold_isolated_ns(const struct settings *settings) {
   const struct system_description *system = settings->cluster.system;
   if (settings->hold_isolated_ns != 0)
@@ -318,7 +333,7 @@ int64_t settings_hold_isolated_ns(const struct settings *settings) {
     return 0;
   if (settings->until_failover_ns != 0)
     return settings->until_failover_ns;
-  return settings->fault_duration_given ? 0 : system_scale_ns(system, FAILOVER_WAIT_MAX_NS);
+  return settings->fault_duration_given ? 0 : settings_failover_wait_ns(settings);
 }
 
 bool settings_settles_by_default(const struct settings *settings) {

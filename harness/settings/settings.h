@@ -50,8 +50,10 @@ struct settings {
   const char *follow_ups;                       /* value of --follow-up; NULL if none */
   int64_t until_failover_ns;                    /* 0 if not given */
   int64_t hold_isolated_ns;                     /* 0 if not given; see settings_hold_isolated_ns() */
-  int64_t seed;                                 /* -1 if not given */
-  int64_t clients;                              /* total number of logical clients in all processes */
+  int64_t speed;        /* of the system's clocks until the last heal; 1 is true time */
+  int64_t last_stop_ns; /* 0 for the description's `stop` */
+  int64_t seed;         /* -1 if not given */
+  int64_t clients;      /* total number of logical clients in all processes */
   int64_t client_processes;
   double rate; /* total operations per second; 0 for no limit */
   struct flag_list leave_out;
@@ -101,7 +103,7 @@ struct settings {
   int64_t shard, shards;          /* its two numbers, or 0 */
   /* The flags that were on the command line, which a search does not vary. */
   struct given_flags {
-    bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval, workload, seed;
+    bool nodes, time, clients, client_processes, rate, request_timeout, fault_interval, workload, seed, speed;
   } given;
 };
 
@@ -146,8 +148,14 @@ const char *settings_recorded_workload(const struct settings *settings);
 
 /* settings_flags() fills `out` with the flags of `assay run`, which point into `settings`, and returns their
  * number. */
-#define SETTINGS_FLAGS_MAX 76
+#define SETTINGS_FLAGS_MAX 78
 size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_MAX]);
+
+/* Returns ERR_BAD_INPUT, with the reason, if the run cannot be judged in fast time. */
+int settings_check_speed(const struct settings *settings, struct error *error);
+
+/* Returns the true time after which a failover is no longer expected. */
+int64_t settings_failover_wait_ns(const struct settings *settings);
 
 /* Returns how long a partition may wait for a failover once a node that it has cut off acknowledges a write.
  * Returns 0 if it must not. */

@@ -1,6 +1,7 @@
 #include "harness/store/recorded_schedule.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "harness/common/document.h"
 #include "nemesis/schedule/crash/place.h"
@@ -169,6 +170,28 @@ json_t *partial_schedule(const json_t *schedule, const struct schedule_part *par
   json_object_set_new(partial, "faults", faults);
   schedule_set_load_ms(partial, next_ms);
   return partial;
+}
+
+static void stretch_member(json_t *object, const char *name, double factor) {
+  if (json_is_number(json_object_get(object, name)))
+    document_set(object, name, (int64_t)(document_number(object, name, 0) * factor));
+}
+
+/* The other parameters of a fault are in the nodes' time already. Commands take as long at any speed. */
+json_t *stretched_schedule(const json_t *schedule, int64_t load_ms, double factor) {
+  static const char *const times[] = {"at_ms", "at_ns", "after_ms", "after_ns", "for_ms", "for_ns"};
+  json_t *stretched = json_deep_copy(schedule), *entry;
+  size_t i;
+  json_array_foreach(json_object_get(stretched, "faults"), i, entry) {
+    for (size_t k = 0; k < ARRAY_SIZE(times); k++)
+      stretch_member(entry, times[k], factor);
+    json_t *numbers = json_object_get(entry, "numbers");
+    if (json_object_get(numbers, "lag_ms")) /* The injection of a crash point is its lag. */
+      stretch_member(entry, "took_ms", factor);
+    stretch_member(numbers, "lag_ms", factor);
+  }
+  schedule_set_load_ms(stretched, MAX((int64_t)((double)load_ms * factor), 1000));
+  return stretched;
 }
 
 int64_t schedule_load_ms(const json_t *schedule) {

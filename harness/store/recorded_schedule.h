@@ -25,6 +25,10 @@ struct schedule_part {
  * because the elections that an omitted fault caused will not happen. */
 json_t *partial_schedule(const json_t *schedule, const struct schedule_part *part);
 
+/* Returns a copy with all times multiplied by `factor`, for a run at another speed. Its load is `load_ms`
+ * times that. */
+json_t *stretched_schedule(const json_t *schedule, int64_t load_ms, double factor);
+
 /* A shrunk schedule notes the duration of the load with which it was measured. It is 0 for any other. */
 int64_t schedule_load_ms(const json_t *schedule);
 void schedule_set_load_ms(json_t *schedule, int64_t load_ms);

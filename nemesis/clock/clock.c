@@ -166,6 +166,8 @@ int clock_page_open(const char *path, struct clock_page **opened, struct error *
   const struct clock_line right = {.from_ns = time_monotonic_ns(), .rate = 1};
   page->lines[0] = page->lines[1] = (struct clock_lines){.before = right, .now = right};
   update_ahead(page);
+  /* NTP moves this one against the others, so an update could set it back. */
+  page->ahead_ns[CLOCK_MONOTONIC_RAW] = measure_ahead_ns(CLOCK_MONOTONIC_RAW);
   page->readers = READERS_ALL;
   page->magic = CLOCK_PAGE_MAGIC;
   *opened = page;
@@ -195,14 +197,26 @@ static double return_rate(double rate, int64_t offset_ns) {
   return approaches_true_time(rate, offset_ns) ? rate : 1 / rate;
 }
 
+static void publish(struct clock_page *page, const struct clock_lines *next) {
+  const uint64_t sequence = atomic_load_explicit(&page->sequence, memory_order_relaxed);
+  page->lines[(sequence + 1) & 1] = *next;
+  atomic_store_explicit(&page->sequence, sequence + 1, memory_order_release);
+}
+
+void clock_page_set_speed(struct clock_page *page, const struct clock_speed *speed) {
+  struct clock_lines next = clock_page_read(page);
+  next.speed = *speed;
+  publish(page, &next);
+}
+
 int clock_page_set(struct clock_page *page, const struct clock_setting *setting, struct error *error) {
   const int status = clock_setting_check(setting, error);
   if (status != 0)
     return status;
   update_ahead(page);
-  const uint64_t sequence = atomic_load_explicit(&page->sequence, memory_order_relaxed);
-  struct clock_lines next = {.before = page->lines[sequence & 1].now};
-  const int64_t from_ns = time_monotonic_ns() + LEAD_NS;
+  struct clock_lines next = clock_page_read(page);
+  next.before = next.now;
+  const int64_t true_ns = time_monotonic_ns() + LEAD_NS, from_ns = clock_shared_ns(&next.speed, true_ns);
   next.now =
       (struct clock_line){.from_ns = from_ns,
                           .wall_ns = setting->offset_ns,
@@ -212,15 +226,14 @@ int clock_page_set(struct clock_page *page, const struct clock_setting *setting,
     next.now.rate = return_rate(next.before.rate, next.now.monotonic_ns);
     next.now.wall_ns += next.now.monotonic_ns;
   }
-  page->lines[(sequence + 1) & 1] = next;
-  atomic_store_explicit(&page->sequence, sequence + 1, memory_order_release);
-  wait_until(from_ns);
+  publish(page, &next);
+  wait_until(true_ns);
   return 0;
 }
 
 struct clock_setting clock_page_get(const struct clock_page *page) {
   const struct clock_lines lines = clock_page_read(page);
-  const int64_t now_ns = time_monotonic_ns();
+  const int64_t now_ns = clock_shared_ns(&lines.speed, time_monotonic_ns());
   const struct clock_line *line = clock_line_at(&lines, now_ns);
   return (struct clock_setting){.offset_ns = line->wall_ns + clock_line_drift(line, now_ns),
                                 .rate = clock_line_rate(line, now_ns)};

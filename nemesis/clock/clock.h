@@ -2,7 +2,7 @@
  *
  * There are two methods. If nodes share a machine, a small preloaded library (shim.c) changes the clock
  * values that the node reads, and a tracer does so for the programs that it cannot reach (tracing.h). This
- * needs no privileges and never affects the clients' clock, on which the history relies. If a node has its
+ * needs no privileges and never affects the clock on which the history relies. If a node has its
  * own machine, that machine's clock is set (host_clock.h).
  *
  * libfaketime is not used because it picks up a new setting up to 10 s late, or makes each call 50 to 100
@@ -34,6 +34,7 @@ int clock_setting_check(const struct clock_setting *setting, struct error *error
 /* ---- Nodes on this machine ---- */
 
 struct clock_page;
+struct clock_speed;
 
 struct clock_shim {
   char *path;           /* A path of the shim that is valid in LD_PRELOAD. NULL if the shim is not open. */
@@ -69,6 +70,10 @@ void clock_page_close(struct clock_page *page); /* Keeps the file and the clock 
  */
 int clock_page_set(struct clock_page *page, const struct clock_setting *setting, struct error *error);
 struct clock_setting clock_page_get(const struct clock_page *page);
+
+/* Replaces the shared time (page.h), to which the settings above are relative. The new one must differ only
+ * in the future, unless no process reads the page yet. */
+void clock_page_set_speed(struct clock_page *page, const struct clock_speed *speed);
 
 /* Returns the pid of the last process that mapped the page, or 0. */
 pid_t clock_page_reader(const struct clock_page *page);

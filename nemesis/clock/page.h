@@ -16,6 +16,9 @@
  * A line has a limit, after which the clock runs at the true rate. A line that moves the monotonic clock
  * towards the true time stops when it gets there, and a fast clock stops gaining at CLOCK_LEAD_MAX_NS.
  *
+ * In a run with fast time, the clocks of all nodes first gain the same lead over the true time (struct
+ * clock_speed). The lines then lie over that *shared* time, so a fault has the same effect at any speed.
+ *
  * There is no lock. The writer fills the unused pair of lines and then increments `sequence`. A reader
  * retries if `sequence` changed during its read. A writer that dies halfway blocks no reader. */
 #ifndef ASSAY_NEMESIS_CLOCK_PAGE_H
@@ -29,20 +32,29 @@
 /* Environment variable that gives the shim the path of the page. */
 #define CLOCK_PAGE_VARIABLE "ASSAY_CLOCK_PAGE"
 /* Identifies this layout. A shim from an incompatible build rejects the page. */
-#define CLOCK_PAGE_MAGIC UINT64_C(0x34656761706b6c63)
+#define CLOCK_PAGE_MAGIC UINT64_C(0x35656761706b6c63)
 /* Maximum lead of a node's monotonic clock over the true time. The clock cannot go back, so a heal takes
  * longer than the lead. */
 #define CLOCK_LEAD_MAX_NS INT64_C(20000000000)
+/* The port on the page that client programs read */
+#define CLOCK_NO_SERVER (-1)
 
 struct clock_line {
-  int64_t from_ns;      /* True CLOCK_MONOTONIC time from which the line applies. */
+  int64_t from_ns;      /* Shared CLOCK_MONOTONIC time from which the line applies. */
   int64_t wall_ns;      /* Offset of CLOCK_REALTIME at `from_ns`. */
   int64_t monotonic_ns; /* Offset of CLOCK_MONOTONIC at `from_ns`. */
-  double rate;          /* Node seconds per true second. */
+  double rate;          /* Node seconds per shared second. */
+};
+
+/* Between two true CLOCK_MONOTONIC times, the shared time gains `gain` seconds in each second. It keeps that
+ * lead afterwards. With all zeros, it is the true time. */
+struct clock_speed {
+  int64_t from_ns, until_ns, gain;
 };
 
 struct clock_lines {
   struct clock_line before, now;
+  struct clock_speed speed;
 };
 
 /* The sockets of a process that has read a clock. Each implies those before it. */
@@ -57,7 +69,7 @@ struct clock_page {
   _Atomic uint64_t sequence;
   _Atomic int32_t reader;   /* Pid of the last process that mapped the page. */
   _Atomic uint64_t seen;    /* 1 + the latest `sequence` that a process used to read a clock, or 0. */
-  int32_t port;             /* The node's port for clients. */
+  int32_t port;             /* The node's port for clients, or CLOCK_NO_SERVER */
   _Atomic uint32_t readers; /* Since clock_page_watch(); READERS_ALL while there is no watch. */
   struct clock_lines lines[2];
   _Atomic uint32_t refusal; /* An enum clock_refusal. It is never cleared. */
@@ -79,9 +91,20 @@ static inline struct clock_lines clock_page_read(const struct clock_page *page) 
   return lines;
 }
 
-/* Returns the line that applies at the given true CLOCK_MONOTONIC time. */
-static inline const struct clock_line *clock_line_at(const struct clock_lines *lines, int64_t true_ns) {
-  return true_ns < lines->now.from_ns ? &lines->before : &lines->now;
+/* Returns the shared CLOCK_MONOTONIC time at a true one. */
+static inline int64_t clock_shared_ns(const struct clock_speed *speed, int64_t true_ns) {
+  const int64_t fast_ns = (true_ns < speed->until_ns ? true_ns : speed->until_ns) - speed->from_ns;
+  return true_ns + (fast_ns > 0 ? speed->gain * fast_ns : 0);
+}
+
+/* Returns the shared seconds per true second. */
+static inline int64_t clock_speed_at(const struct clock_speed *speed, int64_t true_ns) {
+  return true_ns >= speed->from_ns && true_ns < speed->until_ns ? 1 + speed->gain : 1;
+}
+
+/* Returns the line that applies at a shared CLOCK_MONOTONIC time. */
+static inline const struct clock_line *clock_line_at(const struct clock_lines *lines, int64_t shared_ns) {
+  return shared_ns < lines->now.from_ns ? &lines->before : &lines->now;
 }
 
 /* Returns the drift at which the line stops drifting, which is where the monotonic offset next reaches 0 or
@@ -96,17 +119,17 @@ static inline int64_t clock_line_limit(const struct clock_line *line) {
 
 /* Returns the offset that the rate has added since the line began. A double is exact to the nanosecond for
  * months. */
-static inline int64_t clock_line_drift(const struct clock_line *line, int64_t true_ns) {
-  const double drift_ns = (line->rate - 1) * (double)(true_ns - line->from_ns);
+static inline int64_t clock_line_drift(const struct clock_line *line, int64_t shared_ns) {
+  const double drift_ns = (line->rate - 1) * (double)(shared_ns - line->from_ns);
   const int64_t limit_ns = clock_line_limit(line);
   const bool at_limit = line->rate > 1 ? drift_ns >= (double)limit_ns : drift_ns <= (double)limit_ns;
   return at_limit && line->rate != 1 ? limit_ns : (int64_t)drift_ns;
 }
 
-/* Returns the rate at the true time `true_ns`: line->rate, or 1 once the line has reached
+/* Returns the rate at a shared time: line->rate, or 1 once the line has reached
  * clock_line_limit(). */
-static inline double clock_line_rate(const struct clock_line *line, int64_t true_ns) {
-  return clock_line_drift(line, true_ns) == clock_line_limit(line) ? 1 : line->rate;
+static inline double clock_line_rate(const struct clock_line *line, int64_t shared_ns) {
+  return clock_line_drift(line, shared_ns) == clock_line_limit(line) ? 1 : line->rate;
 }
 
 static inline bool clock_is_wall(clockid_t clock) {
@@ -120,7 +143,13 @@ static inline bool clock_is_skewed(clockid_t clock) {
          clock == CLOCK_BOOTTIME || clock == CLOCK_BOOTTIME_ALARM;
 }
 
-/* Returns the node's reading of a skewed clock. `true_ns` reads one of the kernel's clocks.
+/* Returns true for the clocks that a node reads from the page. No fault changes CLOCK_MONOTONIC_RAW, but it
+ * follows the shared time, because servers such as TiKV measure their leases with it. */
+static inline bool clock_is_on_page(clockid_t clock) {
+  return clock_is_skewed(clock) || clock == CLOCK_MONOTONIC_RAW;
+}
+
+/* Returns the node's reading of such a clock. `true_ns` reads one of the kernel's clocks.
  *
  * The result depends on a single reading. A second one for the drift would let a slow clock step back. */
 static inline int64_t clock_page_time_ns(const struct clock_page *page, clockid_t clock,
@@ -131,12 +160,15 @@ static inline int64_t clock_page_time_ns(const struct clock_page *page, clockid_
     sequence = atomic_load_explicit(&page->sequence, memory_order_acquire);
     const struct clock_lines *lines = &page->lines[sequence & 1];
     const int64_t now_ns = true_ns(clock);
-    int64_t monotonic_ns = now_ns - page->ahead_ns[clock];
-    if (clock == CLOCK_REALTIME_COARSE && monotonic_ns < lines->now.from_ns)
-      monotonic_ns = lines->now.from_ns; /* It shows a jump at once, and not after the kernel's next tick. */
-    const struct clock_line *line = clock_line_at(lines, monotonic_ns);
-    own_ns = now_ns + (clock_is_wall(clock) ? line->wall_ns : line->monotonic_ns) +
-             (line->rate == 1 ? 0 : clock_line_drift(line, monotonic_ns));
+    const int64_t monotonic_ns = now_ns - page->ahead_ns[clock];
+    int64_t shared_ns = clock_shared_ns(&lines->speed, monotonic_ns);
+    own_ns = now_ns + (shared_ns - monotonic_ns);
+    if (clock == CLOCK_REALTIME_COARSE && shared_ns < lines->now.from_ns)
+      shared_ns = lines->now.from_ns; /* It shows a jump at once, and not after the kernel's next tick. */
+    const struct clock_line *line = clock_line_at(lines, shared_ns);
+    if (clock != CLOCK_MONOTONIC_RAW)
+      own_ns += (clock_is_wall(clock) ? line->wall_ns : line->monotonic_ns) +
+                (line->rate == 1 ? 0 : clock_line_drift(line, shared_ns));
     atomic_thread_fence(memory_order_acquire);
   } while (atomic_load_explicit(&page->sequence, memory_order_relaxed) != sequence);
   return own_ns;

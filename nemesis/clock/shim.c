@@ -3,8 +3,8 @@
  * shim_waits.c, shim_timers.c and shim_syscall.c make waits and timers agree with them.
  *
  * The wall clocks have an offset and a rate; CLOCK_MONOTONIC and CLOCK_BOOTTIME have the rate only.
- * CLOCK_MONOTONIC_RAW, CPU time and the time stamps of files are unchanged, and so is every call that
- * bypasses the C library.
+ * CLOCK_MONOTONIC_RAW follows only fast time. CPU time and the time stamps of files are unchanged, and so is
+ * every call that bypasses the C library.
  *
  * A node that cannot map its page does not start, because a fault without effect would cause a false pass. */
 #include "nemesis/clock/shim.h"
@@ -52,8 +52,12 @@ void skew_note_drift(void) {
 }
 
 EXPORT int clock_gettime(clockid_t clock, struct timespec *now) {
-  if (!skew_page || !clock_is_skewed(clock))
+  if (!skew_page || !clock_is_on_page(clock))
     return REAL(clock_gettime)(clock, now);
+  if (!clock_is_skewed(clock)) { /* This reading is no evidence that a fault had an effect. */
+    *now = skew_timespec(clock_page_time_ns(skew_page, clock, skew_true_ns));
+    return 0;
+  }
   const uint64_t seen = atomic_load_explicit(&skew_page->sequence, memory_order_relaxed) + 1;
   if (atomic_load_explicit(&skew_page->seen, memory_order_relaxed) != seen)
     atomic_store_explicit(&skew_page->seen, seen, memory_order_relaxed);

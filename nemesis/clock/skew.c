@@ -33,7 +33,20 @@ double skew_rate(void) {
     return 1;
   const int64_t now_ns = skew_true_ns(CLOCK_MONOTONIC);
   const struct clock_lines lines = clock_page_read(skew_page);
-  return clock_line_rate(clock_line_at(&lines, now_ns), now_ns);
+  const int64_t shared_ns = clock_shared_ns(&lines.speed, now_ns);
+  return clock_line_rate(clock_line_at(&lines, shared_ns), shared_ns) *
+         (double)clock_speed_at(&lines.speed, now_ns);
+}
+
+/* Returns the shared time from `now_ns` on in which the node's clock advances by `own_ns`. */
+static int64_t shared_duration_ns(const struct clock_lines *lines, int64_t now_ns, int64_t own_ns) {
+  const struct clock_line *line = clock_line_at(lines, now_ns);
+  /* If the line reaches its limit during the wait, the clock drifts less than its rate implies. */
+  const double unlimited_ns = (double)own_ns / line->rate;
+  const int64_t end_ns = now_ns + (unlimited_ns < (double)NEVER_NS ? (int64_t)unlimited_ns : NEVER_NS);
+  if (clock_line_rate(line, end_ns) == line->rate)
+    return end_ns - now_ns + 1; /* The + 1 rounds up. */
+  return own_ns - (clock_line_drift(line, end_ns) - clock_line_drift(line, now_ns));
 }
 
 int64_t skew_true_duration_ns(int64_t own_ns) {
@@ -41,13 +54,8 @@ int64_t skew_true_duration_ns(int64_t own_ns) {
     return own_ns;
   const int64_t now_ns = skew_true_ns(CLOCK_MONOTONIC);
   const struct clock_lines lines = clock_page_read(skew_page);
-  const struct clock_line *line = clock_line_at(&lines, now_ns);
-  /* If the line reaches its limit during the wait, the clock drifts less than its rate implies. */
-  const double unlimited_ns = (double)own_ns / line->rate;
-  const int64_t end_ns = now_ns + (unlimited_ns < (double)NEVER_NS ? (int64_t)unlimited_ns : NEVER_NS);
-  if (clock_line_rate(line, end_ns) == line->rate)
-    return end_ns - now_ns + 1; /* The + 1 rounds up. */
-  return own_ns - (clock_line_drift(line, end_ns) - clock_line_drift(line, now_ns));
+  const int64_t speed = clock_speed_at(&lines.speed, now_ns);
+  return (shared_duration_ns(&lines, clock_shared_ns(&lines.speed, now_ns), own_ns) + speed - 1) / speed;
 }
 
 bool wait_for(struct wait *wait, const struct timespec *duration) {

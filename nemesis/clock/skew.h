@@ -28,7 +28,7 @@ struct timespec skew_timespec(int64_t time_ns);
 /* Returns false for NULL and for a time that the kernel rejects. */
 bool skew_is_valid(const struct timespec *time);
 
-/* Returns the node's reading of a clock for which clock_is_skewed() holds. */
+/* Returns the node's reading of a clock for which clock_is_on_page() holds. */
 int64_t skew_own_ns(clockid_t clock);
 /* Returns the current rate of the node's clock, in node seconds per true second. */
 double skew_rate(void);

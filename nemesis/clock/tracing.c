@@ -126,6 +126,10 @@ bool clock_tracer_join(const struct clock_tracer *tracer) {
   return true;
 }
 
+bool clock_tracer_leave(const struct clock_tracer *tracer) {
+  return ask(tracer, TRACER_LEAVE);
+}
+
 int clock_tracer_expect_drift(const struct clock_tracer *tracer, struct error *error) {
   return ask(tracer, TRACER_EXPECT_DRIFT)
              ? 0

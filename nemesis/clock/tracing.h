@@ -10,7 +10,7 @@ struct clock_tracer {
 };
 
 /* A request is one byte, and its answer is an int with 0 or an errno value. */
-enum tracer_request { TRACER_JOIN, TRACER_EXPECT_DRIFT };
+enum tracer_request { TRACER_JOIN, TRACER_LEAVE, TRACER_EXPECT_DRIFT };
 
 /* Returns ERR_UNSUPPORTED, with the cause and the fix, if the tracer cannot work on this machine. */
 int clock_tracer_supported(struct error *error);
@@ -21,9 +21,11 @@ int clock_tracer_start(struct clock_tracer *tracer, const char *page_path, const
                        struct error *error);
 void clock_tracer_stop(struct clock_tracer *tracer); /* Accepts a tracer that is not running. */
 
-/* Makes the tracer follow the calling process and its descendants. Call it between fork and exec, in one
- * process at a time. Returns false with errno set. */
+/* Makes the tracer follow the calling process and its descendants. A process keeps the true time until its
+ * next exec. Call it in one process at a time. Returns false with errno set. */
 bool clock_tracer_join(const struct clock_tracer *tracer);
+/* Undoes that for a caller that has not called exec since, so that it survives clock_tracer_stop(). */
+bool clock_tracer_leave(const struct clock_tracer *tracer);
 
 /* Call it just before a setting that may slow the clock down. Returns ERR_IO if the tracer does not answer.
  */

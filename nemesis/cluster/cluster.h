@@ -137,6 +137,7 @@ struct cluster {
   struct cluster_node nodes[CLUSTER_NODES_MAX];
   const struct system_description *system; /* The system that the nodes run. */
   unsigned needs;                          /* CAPABILITY_BITs that the selected faults need. */
+  int64_t speed;                           /* That of the clocks until the last heal; at least 1 */
   struct words variables, old, extra;
   struct cluster_file files[CLUSTER_FILES_MAX + 1]; /* The strings are owned by the cluster. */
   char cluster_id[24];

@@ -387,3 +387,7 @@ int sandbox_supported(struct error *error) {
 bool sandbox_inside(void) {
   return access(SANDBOX_MARKER, F_OK) == 0;
 }
+
+const char *sandbox_temporary_directory(void) {
+  return sandbox_inside() ? "/run" : getenv("TMPDIR");
+}

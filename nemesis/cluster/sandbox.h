@@ -13,6 +13,9 @@
 
 /* Returns true inside a sandbox, where network changes cannot affect the host. */
 bool sandbox_inside(void);
+/* Returns a directory for temporary files, or NULL for /tmp. That of a sandbox disappears even if the harness
+ * is killed. */
+const char *sandbox_temporary_directory(void);
 
 /* Converts a wait() status to an exit code: the exit status, or 128 + the signal. */
 int exit_code_of(int wait_status);

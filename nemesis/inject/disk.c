@@ -74,7 +74,7 @@ static int install(struct cluster *cluster, const struct aim *aim, struct error 
       .full = kind == FAULT_DISK_FULL || kind == FAULT_DISK_QUOTA,
       .full_for_all = aim_get(aim, "for_all") > 0,
       .quota = kind == FAULT_DISK_QUOTA,
-      .sync_delay_ns = aim_get_ns(aim, "delay_ms"),
+      .sync_delay_ns = aim_get_ns(aim, "delay_ms") / cluster->speed,
       .sync_error = kind == FAULT_DISK_ERROR_SYNC ? chance : 0,
       .write_error = kind == FAULT_DISK_ERROR_WRITE ? chance : 0,
       .read_error = kind == FAULT_DISK_ERROR_READ ? chance : 0,

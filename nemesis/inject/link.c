@@ -3,9 +3,10 @@
 
 #include "nemesis/inject/fault_ops.h"
 
-static struct link_shape shape_of(const struct aim *aim) {
-  return (struct link_shape){.delay_ns = aim_get_ns(aim, "delay_ms"),
-                             .jitter_ns = aim_get_ns(aim, "jitter_ms"),
+/* The parameters are in the nodes' time. In fast time, a delay would otherwise exceed every timeout. */
+static struct link_shape shape_of(const struct aim *aim, int64_t speed) {
+  return (struct link_shape){.delay_ns = aim_get_ns(aim, "delay_ms") / speed,
+                             .jitter_ns = aim_get_ns(aim, "jitter_ms") / speed,
                              .loss = aim_get(aim, "loss_percent") / 100,
                              .duplicate = aim_get(aim, "duplicate_percent") / 100,
                              .reorder = aim_get(aim, "reorder_percent") / 100,
@@ -14,7 +15,7 @@ static struct link_shape shape_of(const struct aim *aim) {
 }
 
 static int install(struct cluster *cluster, const struct aim *aim, struct error *error) {
-  const struct link_shape shape = shape_of(aim);
+  const struct link_shape shape = shape_of(aim, cluster->speed);
   return cluster_shape_links(cluster, &shape, aim->shaped, error);
 }
 
@@ -64,7 +65,7 @@ const struct fault_ops shape_ops = {.install = install, .measure = measure, .hea
 static int act_throttle(struct cluster *cluster, const struct facts *facts, const struct aim *aim,
                         size_t step, struct error *error) {
   (void)facts;
-  struct link_shape shape = shape_of(aim);
+  struct link_shape shape = shape_of(aim, cluster->speed);
   for (size_t i = 0; i <= step && shape.rate_bytes_per_s > MIN_BYTES_PER_S; i++)
     shape.rate_bytes_per_s /= THROTTLE_FACTOR;
   const bool at_minimum = shape.rate_bytes_per_s <= MIN_BYTES_PER_S;

@@ -131,6 +131,13 @@ static bool bypasses_clock(const struct server *server, const struct cluster_nod
   return pid != 0 && has_true_clock(pid);
 }
 
+bool servers_bypasses_clock(struct servers *servers, const struct cluster *cluster, size_t node) {
+  if (!is_inspected(cluster) || cluster->nodes[node].state != NODE_RUNNING)
+    return false;
+  find_other_port(&servers->of[node], &cluster->nodes[node]);
+  return bypasses_clock(&servers->of[node], &cluster->nodes[node]);
+}
+
 /* ---- Builds ---- */
 
 #define SCRIPT_BYTES_MAX (1 << 20)

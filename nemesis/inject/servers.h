@@ -29,6 +29,9 @@ void servers_note_load(struct servers *servers, struct cluster *cluster);
 /* Returns true if the node runs, and listens for clients if it ever did. */
 bool servers_is_up(struct servers *servers, const struct cluster *cluster, size_t node);
 
+/* Returns true if a process of the node listens, but does not read the injected clock. */
+bool servers_bypasses_clock(struct servers *servers, const struct cluster *cluster, size_t node);
+
 /* Call the first before a fault is installed, and the second before its heal, to add to its evidence. */
 void servers_watch(struct servers *servers, struct cluster *cluster, const struct aim *aim);
 void servers_measure(struct servers *servers, struct cluster *cluster, struct present *present);

@@ -15,6 +15,9 @@
 
 /* How long to wait for a newly started program to load the shim. */
 #define SHIM_TIMEOUT_NS (2 * NS_PER_S)
+/* Fast time ends this long after the decision. A node that read its page too late would see its clock go
+ * back. */
+#define SLOWING_LEAD_NS (100 * NS_PER_MS)
 
 struct local {
   /* The code is 0 if clock faults are possible, and if the tracer works. */
@@ -22,6 +25,7 @@ struct local {
   struct clock_shim clock_shim; /* Not open if the tracer handles all programs */
   struct clock_page *clocks[CLUSTER_NODES_MAX];
   struct clock_tracer tracers[CLUSTER_NODES_MAX];
+  struct clock_page *client_clock; /* NULL without fast time */
   struct local_disks *disks;
   struct isolation *isolation; /* NULL if the nodes share the host name and /tmp. */
   struct limit_before limits[CLUSTER_NODES_MAX][LIMITS];
@@ -36,12 +40,10 @@ static char *clock_path(const struct cluster_node *node) {
 static void open_clocks(struct cluster *cluster, struct local *local) {
   const enum system_clock method = cluster->system->clock;
   const bool traces = clock_tracer_supported(&local->no_tracer) == 0 && method != SYSTEM_CLOCK_SHIM;
-  /* A sandbox has its own /run, which disappears even if the harness is killed. */
-  const char *temporary = sandbox_inside() ? "/run" : getenv("TMPDIR");
   if (method == SYSTEM_CLOCK_TRACER)
     local->no_clock = local->no_tracer;
   else
-    clock_shim_open(&local->clock_shim, temporary, &local->no_clock);
+    clock_shim_open(&local->clock_shim, sandbox_temporary_directory(), &local->no_clock);
   for (size_t i = 0; i < cluster->size && local->no_clock.code == 0; i++) {
     char *path = clock_path(&cluster->nodes[i]);
     if (clock_page_open(path, &local->clocks[i], &local->no_clock) == 0 && traces)
@@ -50,16 +52,33 @@ static void open_clocks(struct cluster *cluster, struct local *local) {
   }
 }
 
+static void set_speed(const struct cluster *cluster, const struct clock_speed *speed) {
+  for (size_t i = 0; i < cluster->size; i++)
+    clock_page_set_speed(cluster->local->clocks[i], speed);
+  clock_page_set_speed(cluster->local->client_clock, speed);
+}
+
+static void begin_fast_time(struct cluster *cluster, struct local *local) {
+  char *path = path_join(cluster->directory, CLIENT_CLOCK_FILE);
+  if (clock_page_open(path, &local->client_clock, &local->no_clock) == 0) {
+    local->client_clock->port = CLOCK_NO_SERVER;
+    set_speed(cluster, &(struct clock_speed){time_monotonic_ns(), INT64_MAX, cluster->speed - 1});
+  }
+  free(path);
+}
+
 void local_prepare(struct cluster *cluster, const struct cluster_options *options) {
   struct local *local = xcalloc(1, sizeof *local);
   cluster->local = local;
   local->disks = local_disks_new(cluster, options->needs);
-  if (options->needs & CAPABILITY_BIT(CAN_CLOCK))
+  if ((options->needs & CAPABILITY_BIT(CAN_CLOCK)) || cluster->speed > 1)
     open_clocks(cluster, local);
   else
     error_set(&local->no_clock, ERR_UNSUPPORTED,
               "the nodes were started without the clock shim: select a clock fault when starting "
               "the cluster");
+  if (cluster->speed > 1 && local->no_clock.code == 0)
+    begin_fast_time(cluster, local);
 }
 
 void local_isolate(struct cluster *cluster) {
@@ -78,6 +97,7 @@ void local_release(struct cluster *cluster) {
     clock_tracer_stop(&local->tracers[i]);
     clock_page_close(local->clocks[i]);
   }
+  clock_page_close(local->client_clock);
   local_disks_free(local->disks);
   clock_shim_close(&local->clock_shim);
   free(local);
@@ -91,6 +111,11 @@ struct local_disks *local_disks(const struct cluster *cluster) {
 struct clock_page *local_clock_page(const struct cluster *cluster, size_t node) {
   assert(cluster->local->clocks[node]);
   return cluster->local->clocks[node];
+}
+
+struct clock_page *local_client_clock(const struct cluster *cluster) {
+  assert(cluster->local->client_clock);
+  return cluster->local->client_clock;
 }
 
 const char *local_lacks_clock(const struct cluster *cluster) {
@@ -265,6 +290,14 @@ int local_get_clock(struct cluster *cluster, size_t node, struct clock_setting *
   (void)error;
   *setting = clock_page_get(cluster->local->clocks[node]);
   return 0;
+}
+
+void local_end_fast_time(struct cluster *cluster) {
+  struct clock_speed speed = clock_page_read(local_client_clock(cluster)).speed;
+  speed.until_ns = time_monotonic_ns() + SLOWING_LEAD_NS;
+  set_speed(cluster, &speed);
+  while (time_monotonic_ns() < speed.until_ns)
+    nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS}, NULL);
 }
 
 bool local_ignores_clocks(const struct cluster *cluster) {

@@ -16,6 +16,9 @@ int local_reboot(struct cluster *cluster, size_t node, struct error *error);
 void local_release(struct cluster *cluster);
 struct local_disks *local_disks(const struct cluster *cluster);
 struct clock_page *local_clock_page(const struct cluster *cluster, size_t node);
+/* These two need a cluster with fast time. The second blocks until all clocks run at the true rate. */
+struct clock_page *local_client_clock(const struct cluster *cluster);
+void local_end_fast_time(struct cluster *cluster);
 /* Returns NULL if clock faults are possible, or the reason why not. */
 const char *local_lacks_clock(const struct cluster *cluster);
 

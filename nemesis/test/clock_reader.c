@@ -7,7 +7,7 @@
  *   listen         listens on a port of the loopback interface, and prints it
  *   hide           makes the process undumpable, and prints 1 after a success
  *
- * It takes the true time from CLOCK_MONOTONIC_RAW, which the shim does not change. */
+ * It takes the true time from CLOCK_MONOTONIC_RAW, which no clock fault changes. */
 #include <errno.h>
 #include <netinet/in.h>
 #include <signal.h>

@@ -310,6 +310,55 @@ Test(clock, waits_of_half_an_hour_end_on_a_very_fast_clock) {
   check_waits(0, HOUR_NS, 1e5, "1800000");
 }
 
+Test(clock, waits_of_half_an_hour_end_in_fast_time) {
+  struct clock_watch watch = page_new();
+  clock_page_set_speed(watch.page, &(struct clock_speed){time_monotonic_ns(), INT64_MAX, 100000});
+  start_waits(&watch, "1800000", "all");
+  watch_free(&watch);
+}
+
+Test(clock, waits_are_not_early_when_fast_time_ends) {
+  struct clock_watch watch = page_new();
+  struct clock_speed speed = {time_monotonic_ns(), INT64_MAX, 3};
+  clock_page_set_speed(watch.page, &speed);
+  start_waits(&watch, "1000", "all");
+  speed.until_ns = time_monotonic_ns() + 50 * NS_PER_MS;
+  clock_page_set_speed(watch.page, &speed);
+  watch_free(&watch);
+}
+
+static int64_t simulated_ns;
+
+static int64_t read_simulated(clockid_t clock) {
+  (void)clock;
+  return simulated_ns;
+}
+
+/* The oracle adds up small steps at the product of both rates. */
+Test(clock, a_drift_multiplies_the_speed_and_no_clock_goes_back_when_that_ends) {
+  struct random random;
+  random_seed(&random, 1);
+  for (int round = 0; round < 200; round++) {
+    const int64_t gain = (int64_t)random_below(&random, 16), step_ns = NS_PER_MS;
+    const struct clock_speed speed = {10 * step_ns, (20 + (int64_t)random_below(&random, 100)) * step_ns,
+                                      gain};
+    const int64_t drift_from_ns = (int64_t)random_below(&random, 150) * step_ns;
+    const double rate = (double)(1 + random_below(&random, 16)) / 4;
+    const struct clock_page page = {
+        .lines = {{{.rate = 1}, {.from_ns = clock_shared_ns(&speed, drift_from_ns), .rate = rate}, speed}}};
+    double own_ns = 0, raw_ns = 0;
+    for (simulated_ns = 0; simulated_ns < 200 * step_ns; simulated_ns += step_ns) {
+      cr_assert_float_eq((double)clock_page_time_ns(&page, CLOCK_MONOTONIC, read_simulated), own_ns, 2);
+      cr_assert_float_eq((double)clock_page_time_ns(&page, CLOCK_REALTIME, read_simulated), own_ns, 2);
+      cr_assert_float_eq((double)clock_page_time_ns(&page, CLOCK_MONOTONIC_RAW, read_simulated), raw_ns, 2);
+      const bool is_fast = simulated_ns >= speed.from_ns && simulated_ns < speed.until_ns;
+      const double shared_ns = (double)(is_fast ? (1 + gain) * step_ns : step_ns);
+      raw_ns += shared_ns;
+      own_ns += shared_ns * (simulated_ns >= drift_from_ns ? rate : 1);
+    }
+  }
+}
+
 Test(clock, waits_that_began_on_a_slow_clock_end_after_the_heal) {
   struct clock_watch watch = page_new();
   set_line(&watch, 0, 0, 1e-4);

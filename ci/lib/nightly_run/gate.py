@@ -25,7 +25,7 @@ JOURNAL_TESTS = {
 # Nightly tests that need no other system. They are in that tier only because .ci/run has no time for them.
 LONG_TESTS = ("admin-actions", "admin-members", "admin-unrestored", "admin-upgrade", "ci-action", "ci-gate", "ci-mutate",
               "ci-nightly", "ci-nightly-endings", "ci-slurm-output", "ci-tasks", "e2e-assertions",
-              "e2e-data_faults", "e2e-disk-places",
+              "e2e-data_faults", "e2e-disk-places", "e2e-fast_time",
               "e2e-disk_space", "e2e-parallel", "e2e-released_bench", "e2e-templates", "e2e-tokens",
               "systems-posix-run", "systems-posix-workloads", "systems-s3-run")
 OMITTED = (

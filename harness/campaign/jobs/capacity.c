@@ -7,6 +7,7 @@
 
 #define SHARE 0.7 /* Runs have peaks, such as their start and their check. */
 #define GROWTH_MAX 3
+#define RUNS_AT_FIRST 2
 #define CORES_PER_RUN_MIN 0.05
 #define PERIOD_MIN_NS (3 * NS_PER_S)
 
@@ -54,20 +55,29 @@ static double quota_of_cores(void) {
               allotted > 0 ? allotted : INFINITY);
 }
 
-int64_t capacity_review(struct capacity *capacity, int64_t run_ns) {
+void capacity_note_end(struct capacity *capacity, int64_t run_ns) {
+  capacity->ended_ns += run_ns;
+}
+
+int64_t capacity_review(struct capacity *capacity) {
   const int64_t period_ns = capacity->sampled_ns - capacity->began_ns;
   const struct processor_ticks now = processor_ticks(), *before = &capacity->times;
-  capacity->ended_ns += run_ns;
   if (period_ns < PERIOD_MIN_NS || now.all <= before->all)
     return 0;
-  const struct usage usage = {
+  struct usage usage = {
       .runs = (double)capacity->running_ns / (double)period_ns,
       .cores = now.cores,
       .busy = now.cores * (1 - ((double)now.idle - (double)before->idle) / (double)(now.all - before->all)),
       .quota = quota_of_cores(),
-      .cores_per_run = (seconds_of_children() - capacity->earlier_seconds) * 1e9 / (double)capacity->ended_ns,
       .memory = fmin((double)capacity->memory, (double)memory_limit()),
       .memory_per_run = (double)(capacity->memory - capacity->least_memory) / (double)capacity->most_runs};
   begin_period(capacity);
+  /* The time of a child is known only after its end. Until then, a run may not have reached its load. */
+  if (capacity->ended_ns == 0) {
+    usage.cores_per_run = usage.busy / fmax(usage.runs, 1);
+    return MIN(capacity_of(&usage), RUNS_AT_FIRST);
+  }
+  usage.cores_per_run =
+      (seconds_of_children() - capacity->earlier_seconds) * 1e9 / (double)capacity->ended_ns;
   return capacity_of(&usage);
 }

@@ -31,8 +31,8 @@ struct capacity {
 void capacity_begin(struct capacity *capacity);
 /* Call this several times a second. */
 void capacity_sample(struct capacity *capacity, size_t runs);
-/* Call this when a run has ended. Returns the new number of runs, or 0 if the period is too short for that.
- */
-int64_t capacity_review(struct capacity *capacity, int64_t run_ns);
+void capacity_note_end(struct capacity *capacity, int64_t run_ns);
+/* Returns the new number of runs, or 0 if the period is too short for that. */
+int64_t capacity_review(struct capacity *capacity);
 
 #endif

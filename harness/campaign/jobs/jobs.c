@@ -65,7 +65,7 @@ int64_t jobs_at_once(const struct jobs *jobs) {
 
 void jobs_begin(struct jobs *jobs) {
   assert(!jobs->first && jobs->wanted >= 0 && jobs->wanted <= JOBS_MAX);
-  jobs->limit = jobs->wanted == JOBS_AUTO ? 1 : jobs->wanted;
+  jobs->highest = jobs->limit = jobs->wanted == JOBS_AUTO ? 1 : jobs->wanted;
   jobs->allowance = JOBS_MAX;
   if (jobs->wanted == JOBS_AUTO)
     capacity_begin(&jobs->capacity);
@@ -153,16 +153,28 @@ static void reduce(struct jobs *jobs, const struct job *job) {
           quantity_of(jobs_at_once(jobs), "run").text);
 }
 
+/* The limit changes often, so only a new maximum is reported. */
+static void follow_capacity(struct jobs *jobs, struct live *live) {
+  const int64_t fitting = capacity_review(&jobs->capacity);
+  if (fitting == 0)
+    return;
+  jobs->limit = MIN(fitting, jobs->ceiling ?: JOBS_MAX);
+  if (jobs->limit > jobs->highest)
+    live_print(live, "the machine has room for %s at once", quantity_of(jobs->limit, "run").text);
+  jobs->highest = MAX(jobs->highest, jobs->limit);
+}
+
+void jobs_run_singly(struct jobs *jobs) {
+  jobs->wanted = jobs->limit = 1;
+}
+
 static void finish(struct jobs *jobs, struct job *job) {
   json_t *result = rerun_finish(&job->child, &job->error);
   job->elapsed_ns = time_monotonic_ns() - job->began_ns;
   if (!result && job->settings)
     result = recover_result(job);
-  const int64_t fitting = jobs->wanted == JOBS_AUTO ? capacity_review(&jobs->capacity, job->elapsed_ns) : 0;
-  if (fitting > 0 && MIN(fitting, JOBS_MAX) != jobs->limit) {
-    jobs->limit = MIN(fitting, JOBS_MAX);
-    fprintf(jobs->out, "the machine has room for %s at once\n", quantity_of(jobs->limit, "run").text);
-  }
+  if (jobs->wanted == JOBS_AUTO)
+    capacity_note_end(&jobs->capacity, job->elapsed_ns);
   if (job->state == JOB_RUNNING) {
     job->result = result;
     if (!review(jobs, job))
@@ -219,8 +231,10 @@ static void attend(struct jobs *jobs, struct live *live) {
   bytes_free(&titles);
   bytes_free(&line);
   rerun_poll(children, count);
-  if (jobs->wanted == JOBS_AUTO)
+  if (jobs->wanted == JOBS_AUTO) {
     capacity_sample(&jobs->capacity, count);
+    follow_capacity(jobs, live);
+  }
   for (struct job *job = jobs->first; job; job = job->next)
     if ((job->state == JOB_RUNNING || job->state == JOB_REPEATING) && job->child.output < 0) {
       live_close(live);
@@ -235,17 +249,28 @@ static struct job **find_ended(struct jobs *jobs, const struct job *wanted) {
   return *link ? link : NULL;
 }
 
-struct job *jobs_take(struct jobs *jobs, struct job *wanted) {
+/* Returns the link to the job that has ended, or NULL once more than `most` jobs may run. */
+static struct job **perform(struct jobs *jobs, const struct job *wanted, int64_t most) {
   assert(jobs->first);
   struct job **link;
   struct live live;
   live_open(&live, jobs->out);
-  while (!(link = find_ended(jobs, wanted))) {
+  while (!(link = find_ended(jobs, wanted)) && jobs_at_once(jobs) <= most) {
     advance(jobs, &live);
     if (!find_ended(jobs, wanted))
       attend(jobs, &live);
   }
   live_close(&live);
+  return link;
+}
+
+bool jobs_await_change(struct jobs *jobs) {
+  return perform(jobs, NULL, jobs_at_once(jobs)) != NULL;
+}
+
+struct job *jobs_take(struct jobs *jobs, struct job *wanted) {
+  struct job **link = perform(jobs, wanted, JOBS_MAX);
+  assert(link);
   struct job *job = *link;
   *link = job->next;
   return job;

@@ -40,6 +40,8 @@ struct jobs {
   void *context;
   int64_t wanted;   /* A number, or JOBS_AUTO */
   int64_t limit;    /* The number that is wanted or fits */
+  int64_t ceiling;  /* Bounds what fits, unless it is 0 */
+  int64_t highest;  /* Of all limits so far */
   double allowance; /* Overload halves it, and it then grows by one in each round. */
   bool has_reduced; /* Since the last run started */
   struct capacity capacity;
@@ -61,6 +63,11 @@ struct job *jobs_add_run(struct jobs *jobs, const struct settings *settings, con
 /* Interrupts a job, which must still be taken. */
 void jobs_cancel(struct job *job);
 
+/* Starts no job beside another from now on. */
+void jobs_run_singly(struct jobs *jobs);
+
+/* Performs jobs until one has ended, and then returns true, or until jobs_at_once() has grown. */
+bool jobs_await_change(struct jobs *jobs);
 /* Performs jobs until `wanted` has ended, or any if that is NULL. The caller frees the job. */
 struct job *jobs_take(struct jobs *jobs, struct job *wanted);
 void job_free(struct job *job);

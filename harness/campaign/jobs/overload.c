@@ -19,7 +19,7 @@ static bool may_be_lag(const json_t *result, const char *class) {
 static enum overload_effect effect_on_recovery(const json_t *result, const char *class) {
   const json_t *crowded = json_object_get(result, RECOVERY_CROWDED);
   /* The cluster has had its time without other runs. */
-  if (json_is_false(crowded))
+  if (json_is_false(crowded) || json_object_get(result, COMPARED_ALONE))
     return OVERLOAD_NONE;
   /* A failed restart often needs a rare state of the files, and is then unlikely to recur. */
   if (strcmp(class, CLASS_RESTART) == 0)
@@ -41,7 +41,8 @@ static enum overload_effect effect_of(const json_t *result, enum check check, co
   case CHECK_CRASH:
     return class_is_panic(class) ? OVERLOAD_NONE : OVERLOAD_SYMPTOM;
   case CHECK_REPLICAS: /* The reference master's replicas are compared at one index. */
-    return json_object_get(result, "system") ? OVERLOAD_SYMPTOM : OVERLOAD_NONE;
+    return json_object_get(result, "system") && !json_object_get(result, COMPARED_ALONE) ? OVERLOAD_SYMPTOM
+                                                                                         : OVERLOAD_NONE;
   case CHECK_MEMBERS:
   case CHECK_LOG:
     return OVERLOAD_SYMPTOM;

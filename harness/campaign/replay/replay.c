@@ -118,6 +118,25 @@ static int choose_class(struct replayed *replayed, struct error *error) {
   return replayed->violation ? 0 : ERR_BAD_INPUT;
 }
 
+/* Replaces the schedule with one that has the same times on the nodes' clocks at the requested speed. */
+static int change_speed(struct replayed *replayed, struct error *error) {
+  const int64_t speed = replayed->request->speed,
+                recorded = document_integer(replayed->parameters, "speed", 1);
+  if (speed == recorded)
+    return 0;
+  words_add(&replayed->flags, "--speed=%" PRId64, speed);
+  json_t *stretched = stretched_schedule(replayed->schedule, replayed_time_ns(replayed) / NS_PER_MS,
+                                         (double)recorded / (double)speed);
+  char name[64];
+  snprintf(name, sizeof name, "schedule-speed-%" PRId64 ".json", speed);
+  json_decref(replayed->schedule);
+  free(replayed->schedule_path);
+  replayed->schedule = stretched;
+  replayed->schedule_path = path_join(replayed->run, name);
+  replayed->is_recorded_schedule = false;
+  return document_write(replayed->schedule_path, stretched, error);
+}
+
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error) {
   *replayed = (struct replayed){.request = request};
   int status = jobs_parse(request->jobs, &replayed->jobs, error)
@@ -148,6 +167,8 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
                                                      .is_own = request->is_own},
                             &replayed->flags, error);
   }
+  if (status == 0 && request->speed != 0)
+    status = change_speed(replayed, error);
   if (status == 0 && request->class)
     status = choose_class(replayed, error);
   if (status != 0)

@@ -16,6 +16,7 @@ struct replay_request {
   const char *system;   /* Replaces the recorded system; may be NULL */
   const char *class;    /* The violation to look for; NULL for that of the headline */
   const char *jobs;     /* The value of --jobs; may be NULL */
+  int64_t speed;        /* Replaces the recorded --speed; 0 if not given */
   bool confirms;        /* True for --confirm, which may choose the shrunk schedule */
   bool trust;           /* True if the user passed --trust */
   bool is_own;          /* True if this command has made the run, which then needs no review */

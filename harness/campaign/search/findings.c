@@ -8,15 +8,20 @@
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/message.h"
 
-struct finding_key finding_key_of(const json_t *violation) {
-  struct finding_key key = {class_name(violation), .result = violation};
+unsigned kinds_of_result(const json_t *result) {
+  unsigned kinds = 0;
   const char *name;
   json_t *row;
-  json_object_foreach(json_object_get(violation, "faults"), name, row) {
+  json_object_foreach(json_object_get(result, "faults"), name, row) {
     /* An operator's work may fail because it has broken the node. */
     if (document_integer(row, "installed", 0) + document_integer(row, "failed", 0) > 0)
-      key.kinds |= kinds_of_fault(name);
+      kinds |= kinds_of_fault(name);
   }
+  return kinds;
+}
+
+struct finding_key finding_key_of(const json_t *violation) {
+  struct finding_key key = {class_name(violation), kinds_of_result(violation), violation};
   json_t *suspect = crash_points_suspect(violation, key.class.text);
   if (finding_depends_on_faults(&key) && !document_boolean(suspect, "guessed", false))
     key.crash = suspect;

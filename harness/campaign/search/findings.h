@@ -51,6 +51,8 @@ struct findings {
 struct finding *findings_add(struct findings *findings, struct finding entry);
 void findings_free(struct findings *findings);
 
+/* Returns the kinds of the faults that a run has had. */
+unsigned kinds_of_result(const json_t *result);
 struct finding_key finding_key_of(const json_t *violation);
 /* Returns the finding that covers a violation, or NULL. */
 struct finding *findings_cover(const struct findings *findings, const struct finding_key *key);

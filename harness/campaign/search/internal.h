@@ -16,7 +16,7 @@ struct search {
   struct findings findings;
   char *known_directory; /* NULL if the system has no folder of the user's, and --known was not given */
   char *summary_path;
-  int64_t began_ns, shrinking_ns;
+  int64_t began_ns, began_wall_ns, shrinking_ns;
   int64_t runs_ns, load_ns; /* The sums over all runs and trials, and over their loads under faults */
   int64_t held_ns;          /* The time for which runs went on to wait for a failover */
   int64_t seeds_taken;
@@ -29,7 +29,7 @@ struct search {
   bool has_hung;             /* The system stopped serving in the trial of many clients. */
   const char *failure;       /* Why the search cannot go on, or NULL */
   struct bytes refusal;      /* The text of `failure`, if faults cannot be injected */
-  bool is_finished, is_out_of_space;
+  bool has_launched, is_finished, is_out_of_space;
   const struct finding *shrinking;
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */
@@ -84,7 +84,8 @@ enum job_review search_review(void *context, struct job *job);
 
 /* ---- violations.c ---- */
 
-/* Notes a full disk, and a possible violation that the result leaves undecided, other than of the checks in
+void search_note_space(struct search *search, const json_t *result);
+/* Notes a possible violation that the result leaves undecided, other than of the checks in
  * `exempt`. */
 void search_note_problems(struct search *search, const json_t *result, unsigned exempt);
 /* Adds the violations of a result, other than those of the checks in the bit set `exempt`. Returns true if

@@ -2,7 +2,6 @@
 
 #include "harness/common/document.h"
 #include "harness/judge/situations/situations.h"
-#include "nemesis/schedule/schedule.h"
 
 #define PROBE_PART 4 /* A probe waits for at most this part of the budget. */
 #define MARGIN 2     /* Election timeouts are often random within this factor. */
@@ -19,6 +18,11 @@ bool pacing_has_fixed_load(const struct settings *settings) {
   return settings->given.time || settings->schedule;
 }
 
+bool pacing_is_fixed(const struct settings *settings) {
+  return has_fixed_durations(settings) || pacing_has_fixed_load(settings) || settings->given.fault_interval ||
+         settings->paces.count > 0;
+}
+
 int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *request,
                      struct settings *settings) {
   const struct failover_goal *goal = request->goal;
@@ -26,9 +30,8 @@ int64_t pacing_apply(const struct pacing *pacing, const struct pacing_request *r
   if (has_fixed_durations(settings) || settings->cluster.nodes == 1 ||
       (goal && goal->state == GOAL_ABANDONED))
     return 0;
-  const int64_t most_ns = least(system_scale_ns(settings->cluster.system, FAILOVER_WAIT_MAX_NS),
-                                settings->search_ns / PROBE_PART);
-  int64_t wait_ns = is_probe ? most_ns : least(MARGIN * pacing->failover_ns, most_ns);
+  const int64_t most_ns = least(settings_failover_wait_ns(settings), settings->search_ns / PROBE_PART);
+  int64_t wait_ns = is_probe ? most_ns : least(MARGIN * pacing->failover_ns / settings->speed, most_ns);
   if (!is_first && wait_ns <= request->duration_ns / 2) /* Even the shortest fault is long enough. */
     return 0;
   const int64_t load_s = least(wait_ns * 5 / 4, request->left_ns) / NS_PER_S + 1;
@@ -61,7 +64,8 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
                    const json_t *result, const char *situation, bool was_probe) {
   const json_t *row = situations_find(json_object_get(result, "situations"), situation),
                *evidence = json_object_get(result, "evidence");
-  const int64_t failover_ns = document_integer(evidence, "longest_failover_ms", 0) * NS_PER_MS;
+  const int64_t failover_ns =
+      document_integer(evidence, "longest_failover_ms", 0) * document_integer(result, "speed", 1) * NS_PER_MS;
   const bool knows_leader = row || (json_is_integer(json_object_get(evidence, "faults_on_leader")) &&
                                     situations_find(json_object_get(result, "situations"), "failover"));
   const bool was_long = pacing->has_probed || settings->cluster.system->reports_primary;

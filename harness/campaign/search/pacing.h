@@ -13,7 +13,7 @@
 #include "harness/settings/settings.h"
 
 struct pacing {
-  int64_t failover_ns; /* 0 while unknown */
+  int64_t failover_ns; /* In the nodes' time; 0 while unknown */
   bool is_inherited;   /* Another search has measured that. */
   bool has_probed;
   bool has_waited_in_vain; /* A run has held a partition for an isolated writer, and saw no failover. */
@@ -34,6 +34,9 @@ bool pacing_is_urgent(const struct pacing *pacing, const struct failover_goal *g
 
 /* Returns true if the user has decided how long each load lasts. */
 bool pacing_has_fixed_load(const struct settings *settings);
+
+/* Returns true if the user has given any time of the faults or of the load. */
+bool pacing_is_fixed(const struct settings *settings);
 
 struct pacing_request {
   const struct failover_goal *goal; /* NULL if the run has none */

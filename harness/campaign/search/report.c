@@ -83,13 +83,14 @@ static void print_finding(FILE *out, const json_t *finding) {
 }
 
 static void print_settings(FILE *out, const json_t *settings) {
-  static const struct table_column rows[] = {{"--nodes", "nodes"},
-                                             {"--clients", "clients"},
-                                             {"--rate", "rate"},
-                                             {"--request-timeout", "request_timeout_ns"},
-                                             {"--time", "time_ns"}};
+  static const struct table_column rows[] = {
+      {"--nodes", "nodes"},  {"--clients", "clients"},
+      {"--rate", "rate"},    {"--request-timeout", "request_timeout_ns"},
+      {"--time", "time_ns"}, {"--speed", "speed"}};
   for (size_t i = 0; i < ARRAY_SIZE(rows) && json_object_size(settings) > 0; i++) {
     const json_t *values = json_object_get(settings, rows[i].member);
+    if (!values) /* A summary of an older release */
+      continue;
     const bool is_time = strstr(rows[i].member, "_ns") != NULL;
     fprintf(out, "%s%-18s", i == 0 ? "\nsetting            values tested\n" : "", rows[i].title);
     for (size_t k = 0; k < json_array_size(values); k++)

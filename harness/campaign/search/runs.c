@@ -4,35 +4,22 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "harness/campaign/jobs/folder.h"
 #include "harness/campaign/jobs/overload.h"
 #include "harness/campaign/search/control.h"
-#include "harness/campaign/search/internal.h"
+#include "harness/campaign/search/task.h"
 #include "harness/common/stops.h"
 #include "harness/judge/features/features.h"
 #include "harness/report/summary.h"
 
 #define FAILURES_IN_ROW_MAX 5
 #define CONTROLS_MAX 2
-#define OVERRUN_PART 3 /* Repeats may exceed the budget by this part of it. */
-
-/* The context of a job. */
-struct task {
-  void (*conclude)(struct search *search, struct task *task, json_t *result);
-  struct settings settings;
-  const char *episode;
-  int64_t elapsed_ns;
-  bool has_added;           /* Its wrong data is among the findings, although it awaits a repeat. */
-  struct planned_run run;   /* A control keeps it, because its settings point into it. */
-  enum variation variation; /* VARIATION_NONE unless it is a trial */
-  json_t *trial;            /* The failed trial that this one examines */
-  bool keeps_trial;
-  char *controlled, *schedule; /* For a control: the run, and its schedule with kills */
-  int controls;
-};
+#define LAST_STOP_NS (500 * NS_PER_MS) /* Enough for a panic at SIGTERM */
+#define OVERRUN_PART 3                 /* Repeats may exceed the budget by this part of it. */
 
 /* ---- Seeds ---- */
 
-static int64_t next_seed(const struct search *search) {
+int64_t search_next_seed(const struct search *search) {
   const struct settings *settings = search->settings;
   if (json_array_size(search->spare_seeds) > 0)
     return json_integer_value(json_array_get(search->spare_seeds, 0));
@@ -40,21 +27,30 @@ static int64_t next_seed(const struct search *search) {
          search->seeds_taken * (settings->shards ?: 1);
 }
 
-static int64_t take_seed(struct search *search) {
-  const int64_t seed = next_seed(search);
+int64_t search_take_seed(struct search *search) {
+  const int64_t seed = search_next_seed(search);
   if (json_array_remove(search->spare_seeds, 0) != 0)
     search->seeds_taken++;
   return seed;
 }
 
 bool search_has_seeds(const struct search *search) {
-  return !search->settings->seeds || (uint64_t)next_seed(search) <= search->settings->last_seed;
+  return !search->settings->seeds || (uint64_t)search_next_seed(search) <= search->settings->last_seed;
 }
 
 /* ---- Tasks ---- */
 
-/* Moves a task into a new job, and leaves it without anything to free. */
-static void launch(struct search *search, struct task *given, const char *title) {
+/* All checks have ended before the last stop, and etcd's leader then waits for 7 s. Only the first run waits
+ * for that. The reference master must exit cleanly, and a mount needs its server to end. Returns 0 for the
+ * usual time. */
+static int64_t brief_stop_ns(const struct system_description *system) {
+  const int64_t stop_ns = system_scale_ns(system, LAST_STOP_NS);
+  return system->traits.exits_cleanly || system->has_mounts || system->external || stop_ns >= system->stop_ns
+             ? 0
+             : stop_ns;
+}
+
+void search_launch(struct search *search, struct task *given, const char *title) {
   struct task *task = xmalloc(sizeof *task);
   *task = *given;
   *given = (struct task){0};
@@ -64,6 +60,9 @@ static void launch(struct search *search, struct task *given, const char *title)
   /* The search as a whole must meet --require. */
   settings->required =
       settings->cluster.system->require ? (struct flag_list){{REQUIRE_NONE}, 1} : (struct flag_list){0};
+  if (search->has_launched && !settings->last_stop_ns)
+    settings->last_stop_ns = brief_stop_ns(settings->cluster.system);
+  search->has_launched = true;
   char *command = settings_command(settings), name[120];
   fprintf(search->series.out, "[%" PRId64 ":%02d of %" PRId64 ":%02d] %s: %s\n", elapsed_s / 60,
           (int)(elapsed_s % 60), budget_s / 60, (int)(budget_s % 60), title, command);
@@ -89,7 +88,7 @@ void search_note_setting(struct search *search, const char *name, json_t *value)
 /* A known violation must not turn a run that tested nothing into evidence. But wrong data is evidence in
  * itself, and a system that stays down explains why situations were missed. A fault without effect does not
  * undo the others of its run. */
-static bool is_conclusive(const json_t *result) {
+bool search_is_conclusive(const json_t *result) {
   struct judgement judgement = result_judgement(result);
   const bool needs_situations =
       !result_violates(result, CHECK_LIVENESS) && !result_violates(result, CHECK_FINAL_READ);
@@ -101,7 +100,7 @@ static bool is_conclusive(const json_t *result) {
   return (!has_doubt || result_violates(result, CHECK_HISTORY)) && document_integer(result, "ok", 0) > 0;
 }
 
-static void record(struct search *search, const struct task *task, json_t *result) {
+void search_record(struct search *search, const struct task *task, json_t *result) {
   const struct settings *settings = &task->settings;
   struct series *series = &search->series;
   const enum run_class class = result_verdict(result);
@@ -114,13 +113,14 @@ static void record(struct search *search, const struct task *task, json_t *resul
   if (!keeps)
     search_discard(search, result);
   summary_add_to_junit(settings, result, task->elapsed_ns);
-  series_add(series, settings->seed, result, is_conclusive(result));
-  if (is_conclusive(result)) {
+  series_add(series, settings->seed, result, search_is_conclusive(result));
+  if (search_is_conclusive(result)) {
     pool_count(&search->strategy.pool, result, class != RUN_INVALID);
     search_note_setting(search, "nodes", json_integer(settings->cluster.nodes));
     search_note_setting(search, "clients", json_integer(settings->clients));
     search_note_setting(search, "rate", json_real(settings->rate));
     search_note_setting(search, "request_timeout_ns", json_integer(settings->request_timeout_ns));
+    search_note_setting(search, "speed", json_integer(settings->speed));
     search_note_setting(search, "time_ns", json_integer(settings->time_ns));
   } else {
     search->inconclusive++;
@@ -141,15 +141,15 @@ static void record(struct search *search, const struct task *task, json_t *resul
 /* A system that does not serve under a variation may just not support it. Any other violation counts. */
 #define CHECKS_OF_SERVICE (1u << CHECK_LIVENESS | 1u << CHECK_CALM)
 static bool passes_trial(const json_t *result) {
-  return is_conclusive(result) && !result_violates(result, CHECK_LIVENESS) &&
+  return search_is_conclusive(result) && !result_violates(result, CHECK_LIVENESS) &&
          !result_violates(result, CHECK_CALM);
 }
 
 /* A trial counts as a run only if it has a finding. */
 static void record_trial(struct search *search, struct task *task, json_t *result) {
-  if (task->settings.seed == next_seed(search))
-    take_seed(search);
-  record(search, task, result);
+  if (task->settings.seed == search_next_seed(search))
+    search_take_seed(search);
+  search_record(search, task, result);
 }
 
 static void drop_variation(struct search *search, enum variation variation, const json_t *result) {
@@ -198,7 +198,7 @@ static void conclude_trial(struct search *search, struct task *task, json_t *res
     task->conclude = conclude_longer_trial;
     task->trial = json_incref(result);
     task->keeps_trial = keeps;
-    launch(search, task, "trial of many clients with a longer timeout");
+    search_launch(search, task, "trial of many clients with a longer timeout");
   } else {
     drop_variation(search, task->variation, result);
   }
@@ -208,10 +208,11 @@ static void launch_trial(struct search *search, enum variation variation) {
   char title[100];
   snprintf(title, sizeof title, "trial of %s", variation_name(variation));
   search->strategy.variations[variation] = VARIATION_ON_TRIAL;
-  launch(search,
-         &(struct task){conclude_trial, strategy_trial(&search->strategy, variation, next_seed(search)),
-                        "trial", .variation = variation},
-         title);
+  search_launch(search,
+                &(struct task){conclude_trial,
+                               strategy_trial(&search->strategy, variation, search_next_seed(search)),
+                               "trial", .variation = variation},
+                title);
 }
 
 /* ---- Planned runs and their controls ---- */
@@ -249,14 +250,14 @@ static void launch_control(struct search *search, struct task *task) {
     return;
   }
   task->settings = settings_with_only(&task->settings, task->schedule);
-  task->settings.seed = take_seed(search);
+  task->settings.seed = search_take_seed(search);
   task->conclude = conclude_control;
   task->episode = "control with kills";
-  launch(search, task, task->episode);
+  search_launch(search, task, task->episode);
 }
 
 static void conclude_control(struct search *search, struct task *task, json_t *result) {
-  record(search, task, result);
+  search_record(search, task, result);
   launch_control(search, task);
 }
 
@@ -273,14 +274,14 @@ static void note_overhead(struct search *search, const struct task *task, const 
     return;
   if (search->overhead_ns == 0 || overhead_ns < search->overhead_ns)
     search->overhead_ns = overhead_ns;
-  if (is_conclusive(result) && !result_violates(result, CHECK_LIVENESS)) {
+  if (search_is_conclusive(result) && !result_violates(result, CHECK_LIVENESS)) {
     search->overheads_ns += overhead_ns;
     search->overheads++;
     strategy_note_overhead(&search->strategy, search->overheads_ns / search->overheads);
   }
 }
 
-static void return_seed(struct search *search, const struct task *task, json_t *result) {
+void search_return_seed(struct search *search, const struct task *task, json_t *result) {
   json_array_append_new(search->spare_seeds, json_integer(task->settings.seed));
   search_discard(search, result);
 }
@@ -299,15 +300,17 @@ static void conclude_planned(struct search *search, struct task *task, json_t *r
     if (!search->failure)
       fprintf(search->series.out, "  continuing with other faults: %s\n",
               shown_lines(result_reason(result).text));
-    return_seed(search, task, result);
+    search_return_seed(search, task, result);
   } else if (rotation_drop_unsupported(&search->strategy.rotation, &run->settings, result)) {
     fprintf(search->series.out, "  continuing without the workload %s, which the mount does not support\n",
             run->settings.workload);
     features_add_up(search->series.features, json_object_get(result, "features"));
-    return_seed(search, task, result);
-  } else {
-    strategy_record(&search->strategy, run, result, is_conclusive(result));
-    record(search, task, result);
+    search_return_seed(search, task, result);
+  } else if (!search_replace_fast_run(search, task, result)) {
+    if (task->settings.speed > 1)
+      search_note_problems(search, result, 0);
+    strategy_record(&search->strategy, run, result, search_is_conclusive(result));
+    search_record(search, task, result);
     search_refuse_lacks(search);
     note_overhead(search, task, result);
     search->load_ns +=
@@ -320,24 +323,27 @@ static void conclude_planned(struct search *search, struct task *task, json_t *r
 }
 
 void search_launch_next(struct search *search) {
+  if (search_try_speed(search))
+    return;
+  search->strategy.jobs = search->series.jobs.highest;
   struct task task = {conclude_planned};
   struct planned_run *run = &task.run;
   const int64_t left_ns =
       strategy_has_turns(&search->strategy) ? search_turn_time_left_ns(search) : search_time_left_ns(search);
-  if (!strategy_draw(&search->strategy, next_seed(search), left_ns - search->overhead_ns, run)) {
+  if (!strategy_draw(&search->strategy, search_next_seed(search), left_ns - search->overhead_ns, run)) {
     search->failure = "none of the faults can be injected";
   } else if (search->strategy.variations[run->size] == VARIATION_UNTRIED) {
     launch_trial(search, run->size);
   } else if (search->strategy.variations[run->load] == VARIATION_UNTRIED) {
     launch_trial(search, run->load);
   } else {
-    take_seed(search);
+    search_take_seed(search);
     strategy_reserve(&search->strategy, run);
     task.settings = run->settings;
     task.episode = run->name;
     if (run->has_crash_points)
       task.settings.places = search_write_places(search);
-    launch(search, &task, run->name);
+    search_launch(search, &task, run->name);
   }
   planned_run_free(run);
 }
@@ -356,11 +362,27 @@ static bool has_new_doubt(const struct search *search, const json_t *result) {
   return has;
 }
 
+/* The user has not asked for simultaneous runs, so their clients may share a file in the system's folder. */
+static bool may_share_folder(struct search *search) {
+  if (search->settings->jobs_name || !folder_has_changed(search->settings, search->began_wall_ns))
+    return false;
+  if (search->series.jobs.wanted != 1)
+    fprintf(search->series.out,
+            "  continuing with one run at a time, because files in the system's folder change\n");
+  jobs_run_singly(&search->series.jobs);
+  return true;
+}
+
 /* An inconclusive run is replaced anyway. But failures end a search, and a failed trial narrows it. */
 enum job_review search_review(void *context, struct job *job) {
   struct search *search = context;
   struct task *task = job->context;
   const json_t *result = job->result;
+  if (may_share_folder(search))
+    return JOB_REPEAT;
+  if (task->settings.speed > 1 && !search->strategy.speeds.is_given &&
+      (!result_is_invalid(result) || !task->run.name))
+    return JOB_ACCEPT; /* See fast_runs.c. */
   const bool has_failed =
       task->variation != VARIATION_NONE
           ? !passes_trial(result)
@@ -387,10 +409,14 @@ void search_take_result(struct search *search) {
   struct task *task = job->context;
   task->elapsed_ns = job->elapsed_ns;
   search->runs_ns += job->elapsed_ns;
-  search_note_problems(search, job->result, task->variation != VARIATION_NONE ? CHECKS_OF_SERVICE : 0);
+  search_note_space(search, job->result);
+  /* What a run in fast time leaves undecided may not count. */
+  if (task->settings.speed == 1 || task->variation != VARIATION_NONE)
+    search_note_problems(search, job->result, task->variation != VARIATION_NONE ? CHECKS_OF_SERVICE : 0);
   task->conclude(search, task, job->result);
   planned_run_free(&task->run);
   json_decref(task->trial);
+  json_decref(task->fast_result);
   free(task->controlled);
   free(task->schedule);
   free(task);

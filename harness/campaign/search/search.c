@@ -9,6 +9,7 @@
 #include "harness/common/stops.h"
 #include "harness/store/store.h"
 
+#define RUNS_PER_CORE 2 /* By default, because the starts of many runs at once delay each other */
 #define STORING_PART 10 /* Storing takes at most this part of the time. */
 
 static bool has_more_runs(const struct search *search) {
@@ -26,9 +27,16 @@ static bool has_more_runs(const struct search *search) {
 static int load_known(struct search *search, struct error *error) {
   const struct settings *settings = search->settings;
   const char *name = settings->cluster.system_name, *folder = settings->cluster.system->directory;
+  const bool is_own = name && folder && file_is_same(name, folder);
+  /* The findings that ship with a system are only read: `mark` must not write into the installation. */
+  char *shipped = folder && !is_own ? path_join(folder, "known") : NULL;
+  const int status = shipped && file_exists(shipped) ? known_load(&search->findings, shipped, error) : 0;
+  free(shipped);
+  if (status != 0)
+    return status;
   if (settings->known)
     search->known_directory = xstrdup(settings->known);
-  else if (name && folder && file_is_same(name, folder))
+  else if (is_own)
     search->known_directory = path_join(name, "known");
   if (!settings->known && !(search->known_directory && file_exists(search->known_directory)))
     return 0;
@@ -60,7 +68,7 @@ static void store_if_due(const struct search *search, int64_t *due_ns) {
 static int explore(struct search *search) {
   int64_t due_ns = 0;
   bool has_launched = false; /* That leaves the summary as it is. */
-  const struct jobs *jobs = &search->series.jobs;
+  struct jobs *jobs = &search->series.jobs;
   search_survey(search);
   if (search->settings->earlier || search->settings->shards > 1)
     strategy_order_episodes(&search->strategy);
@@ -70,13 +78,15 @@ static int explore(struct search *search) {
     if (!has_launched)
       store_if_due(search, &due_ns);
     const bool is_busy = jobs->first != NULL, shrinks = search_shrink_next(search, has_more);
-    has_launched = !shrinks && has_more && jobs_have_room(jobs);
+    /* A run that began during the trial of a speed would wait for its failovers at the true rate. */
+    has_launched =
+        !shrinks && has_more && jobs_have_room(jobs) && !speeds_are_awaited(&search->strategy.speeds);
     if (has_launched)
       search_launch_next(search);
-    else if (is_busy)
-      search_take_result(search);
-    else
+    else if (!is_busy)
       search->is_finished = !shrinks;
+    else if (jobs_await_change(jobs))
+      search_take_result(search);
   }
   while (jobs->first) {
     search_take_result(search);
@@ -98,12 +108,15 @@ int search_conclude(const struct search *search, json_t *summary) {
 void search_begin(struct search *search, const struct settings *settings) {
   *search = (struct search){.settings = settings,
                             .began_ns = time_monotonic_ns(),
+                            .began_wall_ns = time_wall_ns(),
                             .spare_seeds = json_array(),
                             .tried_settings = json_object(),
                             .unavailable = json_object(),
                             .failed_variations = json_array(),
                             .remarks = json_array()};
   series_begin(&search->series, settings, search_review, search);
+  if (!settings->jobs_name)
+    search->series.jobs.ceiling = RUNS_PER_CORE * (int64_t)processor_count();
   strategy_init(&search->strategy, settings);
 }
 

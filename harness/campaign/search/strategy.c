@@ -16,7 +16,8 @@
 #define LOAD_MIN_MS 5000
 #define POINTS_MS 25000 /* A shorter run of crash points seldom gets past the commonest places. */
 #define TRIAL_MS 2000
-#define TURN_MS 4000 /* About two faults, for each kind in a turn that several share */
+#define LEARNING_MIN_MS 60000 /* A shorter search ends before it gains from fast time. */
+#define TURN_MS 4000          /* About two faults, for each kind in a turn that several share */
 #define UNHELD_MS                                                                                            \
   3000 /* The least duration of a fault that should cause a failover, without the query `primary` */
 
@@ -27,10 +28,18 @@
 #define RUNS_USUAL 40 /* With loads of this part of the budget, each episode gets a run. */
 #define FOLLOW_UP_CHANCE 0.4
 #define SLOW_RATE 100
+#define FAST_RATE 400                 /* Leaves processor time for the timeouts of fast time. */
+#define FAST_MIN_NS (200 * NS_PER_MS) /* A shorter fault would end before the clients have felt it. */
+#define PENALTY_DOUBLINGS_MAX 12
 #define LONG_RUN_RATE 2000 /* Bounds the history of a stretched run. */
 
 static int64_t scaled_ns(const struct strategy *strategy, int64_t time_ms) {
   return (int64_t)ceil((double)time_ms * strategy->settings->cluster.system->time_scale) * NS_PER_MS;
+}
+
+/* Converts a time on the nodes' clocks to the true time of a run. */
+static int64_t faster_ns(int64_t time_ns, int64_t speed) {
+  return MAX(time_ns / speed, MIN(time_ns, FAST_MIN_NS));
 }
 
 /* Rounds down to a whole second. `low_ns` prevails over `high_ns`. */
@@ -41,15 +50,22 @@ static int64_t load_between(int64_t low_ns, int64_t wanted_ns, int64_t high_ns) 
 
 static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
   return load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
-                      strategy->settings->search_ns / runs);
+                      strategy->jobs * strategy->settings->search_ns / runs);
 }
 
 void strategy_init(struct strategy *strategy, const struct settings *settings) {
-  *strategy = (struct strategy){
-      .settings = settings, .rotation = rotation_begin(settings), .time_ns = settings->time_ns};
+  *strategy = (struct strategy){.settings = settings,
+                                .rotation = rotation_begin(settings),
+                                .speeds = speeds_begin(settings),
+                                .jobs = MAX(settings->jobs, 1),
+                                .time_ns = settings->time_ns};
   fault_pool_init(&strategy->pool, settings);
   turns_init(&strategy->turns, &strategy->pool,
              settings->seeds ? settings->first_seed : (uint64_t)settings->seed);
+  /* A partition shows how long a failover takes, and so whether the other turns should run in fast time. */
+  if (strategy->speeds.limit > strategy->speeds.current && settings->cluster.system->reports_primary &&
+      settings->search_ns >= scaled_ns(strategy, LEARNING_MIN_MS))
+    turns_put_first(&strategy->turns, kinds_named("partition"));
   if (!pacing_has_fixed_load(settings))
     strategy->time_ns = usual_load_ns(strategy, RUNS_USUAL);
   for (enum variation i = 0; i < VARIATIONS; i++)
@@ -106,8 +122,8 @@ static void avoid_findings(const struct strategy *strategy, struct random *rando
     *faults = rest;
 }
 
-static void draw_swarm(const struct strategy *strategy, struct random *random, struct pool_subset *faults,
-                       struct tempo *tempo) {
+static void draw_swarm(const struct strategy *strategy, struct random *random, int64_t speed,
+                       struct pool_subset *faults, struct tempo *tempo) {
   const struct fault_pool *pool = &strategy->pool;
   if (random_chance(random, 0.8))
     avoid_findings(strategy, random, faults);
@@ -129,6 +145,7 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, s
       drawn[count++] = pool->faults[i].fault;
   *tempo = (struct tempo){scaled_ns(strategy, 800), scaled_ns(strategy, 1600)};
   swarm_draw(random_next(random), drawn, &count, tempo);
+  *tempo = (struct tempo){faster_ns(tempo->interval_ns, speed), faster_ns(tempo->duration_ns, speed)};
   for (size_t i = 0, next = 0; i < pool->count; i++)
     if (next < count && drawn[next] == pool->faults[i].fault)
       next++;
@@ -200,11 +217,12 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
     run->name = settings->schedule ? "schedule" : "load";
     return;
   }
-  struct tempo tempo = {scaled_ns(strategy, episode->interval_ms), scaled_ns(strategy, episode->duration_ms)};
+  struct tempo tempo = {faster_ns(scaled_ns(strategy, episode->interval_ms), settings->speed),
+                        faster_ns(scaled_ns(strategy, episode->duration_ms), settings->speed)};
   if (!episode->faults)
-    draw_swarm(strategy, random, &found.faults, &tempo);
+    draw_swarm(strategy, random, settings->speed, &found.faults, &tempo);
   if (episode->goal && !settings->cluster.system->reports_primary && episode->duration_ms < UNHELD_MS)
-    tempo.duration_ns = scaled_ns(strategy, UNHELD_MS);
+    tempo.duration_ns = faster_ns(scaled_ns(strategy, UNHELD_MS), settings->speed);
   /* A longer run has either longer faults or more of them. */
   if (run->has_crash_points) /* A follower may have to lag for long to need a snapshot. */
     tempo.duration_ns *= stretch;
@@ -225,9 +243,10 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   pool_append_list(&strategy->pool, &found.faults, &run->faults);
   settings->nemesis = (const char *)run->faults.data;
   set_follow_ups(strategy, random, run);
+  struct settings asked = *strategy->settings;
+  asked.speed = settings->speed;
   if (pool_kinds(&strategy->pool, &found.faults) & kinds_named("partition"))
-    settings->hold_isolated_ns =
-        strategy->pacing.has_waited_in_vain ? 0 : settings_hold_isolated_ns(strategy->settings);
+    settings->hold_isolated_ns = strategy->pacing.has_waited_in_vain ? 0 : settings_hold_isolated_ns(&asked);
   /* The search as a whole must inject each kind, so only a turn waits for its faults. */
   struct flag_list *allowed = &settings->strict.allowed;
   if (run->turns == 0 && !episode->is_of_named && allowed->count < FLAG_LIST_MAX)
@@ -236,8 +255,9 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   if (!episode->strikes)
     return;
   pool_append_list(&strategy->pool, &found.strikes, &run->pace);
-  bytes_append_format(&run->pace, "=%.0fms",
-                      fmin((double)scaled_ns(strategy, episode->strike_every_ms) / 1e6, time_ms / 2));
+  /* A restart is no faster in fast time, so these come at most three times as often. */
+  const int64_t every_ns = faster_ns(scaled_ns(strategy, episode->strike_every_ms), MIN(settings->speed, 3));
+  bytes_append_format(&run->pace, "=%.0fms", fmin((double)every_ns / 1e6, time_ms / 2));
   settings->paces = (struct flag_list){{(const char *)run->pace.data}, 1};
 }
 
@@ -356,6 +376,11 @@ static void vary(const struct strategy *strategy, struct random *random, struct 
   enum variation load = is_first ? VARIATION_NONE : loads[random_below(random, ARRAY_SIZE(loads))];
   if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
     *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
+  /* Fast time is a heavy load and a short timeout in itself. Both still get their trials, at the true rate.
+   */
+  if (run->settings.speed > 1 && !strategy->speeds.is_given && variation_needs_trial(load) &&
+      strategy->variations[load] != VARIATION_UNTRIED)
+    load = VARIATION_NONE;
   struct episode_faults found;
   if (run->turns == 0 && is_available(strategy, size) &&
       episode_find_faults(strategy, episode, size, &found) && variation_apply(size, &run->settings))
@@ -391,7 +416,7 @@ int64_t strategy_sufficient_budget_ns(const struct strategy *strategy) {
  * reserve, for a turn that must be repeated. */
 static void take_turns(const struct strategy *strategy, int64_t left_ns, struct planned_run *run) {
   const int64_t waiting = __builtin_popcount(turns_next(&strategy->turns, &strategy->pool, KINDS_MAX)),
-                runs = MAX(strategy->settings->jobs, 1) * (left_ns / usual_run_ns(strategy) + 1),
+                runs = strategy->jobs * (left_ns / usual_run_ns(strategy) + 1),
                 usable_runs = MAX(2 * runs / 3, 1), fitting = MAX(left_ns / scaled_ns(strategy, TURN_MS), 1);
   const int64_t shared = MIN((waiting + usable_runs - 1) / usable_runs, MIN(fitting, TURNS_SHARED_MAX));
   run->turns = turns_next(&strategy->turns, &strategy->pool, (size_t)shared);
@@ -404,6 +429,10 @@ static bool repeat_rare_run(const struct strategy *strategy, int64_t seed, int64
   if (strategy_has_turns(strategy) || strategy_needs_replacement(strategy) ||
       !rarities_draw(&strategy->rarities, run))
     return false;
+  if (run->settings.speed > speeds_allowed(&strategy->speeds, run->episode, &run->settings)) {
+    planned_run_free(run);
+    return false;
+  }
   run->name = "rare";
   run->turns = 0;
   run->is_probe = false;
@@ -437,6 +466,10 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
        pool_select(&strategy->pool, "disk-power-loss-one,disk-power-loss-all", pool_is_usable).count > 0);
   rotation_choose(&strategy->rotation, run->episode, settings);
   const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
+  /* A run at the true rate that must wait for slow failovers would take most of a short search. */
+  const bool may_be_slow =
+      run->turns == 0 && !goal_needs_probe(&state->goal) && !is_first_run(strategy, run->episode);
+  settings->speed = speeds_choose(&strategy->speeds, run->episode, settings, may_be_slow);
   /* The first run of a workload and a replacement show whether the system works as it is described. */
   if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement && !run->is_hurried &&
       !goal_needs_probe(&state->goal) && !episodes[run->episode].is_of_named)
@@ -470,6 +503,9 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
            ((settings->time_ns > strategy->time_ns && !is_peak) ||
             (!pacing_has_fixed_load(settings) && settings->time_ns > 4 * scaled_ns(strategy, LOAD_MS))))
     rate = LONG_RUN_RATE;
+  if (settings->speed > 1 && !is_peak && episodes[run->episode].rate != FULL_RATE &&
+      (rate == 0 || rate > FAST_RATE))
+    rate = FAST_RATE;
   set_rate(settings, rate);
   return true;
 }
@@ -485,12 +521,22 @@ struct settings strategy_trial(const struct strategy *strategy, enum variation v
   return settings;
 }
 
+struct settings strategy_speed_trial(const struct strategy *strategy, int64_t speed, int64_t seed) {
+  struct settings settings = strategy_trial(strategy, VARIATION_NONE, seed);
+  for (size_t i = 0; i < strategy->rotation.count && !speeds_suit_workload(&settings); i++)
+    rotation_apply(&strategy->rotation, i, &settings);
+  settings.speed = speed;
+  set_rate(&settings, FAST_RATE);
+  return settings;
+}
+
 /* ---- Results ---- */
 
 void strategy_reserve(struct strategy *strategy, const struct planned_run *run) {
   strategy->episodes[run->episode].running_ns += run->settings.time_ns;
   strategy->runs++;
   strategy->turns.running |= run->turns;
+  speeds_reserve(&strategy->speeds, run->episode, &run->settings);
   strategy->rarities.repeated_ns += run->rarity ? run->settings.time_ns : 0;
   rotation_count(&strategy->rotation, run->episode, &run->settings, 1);
 }
@@ -520,14 +566,18 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   rarities_record(&strategy->rarities, run, result);
   strategy->pacing.has_waited_in_vain |=
       document_integer(json_object_get(result, "evidence"), "awaited_failover_ms", 0) > 0;
-  state->spent_ns += (is_conclusive ? 1 : 2) * run->settings.time_ns;
+  speeds_record(&strategy->speeds, run->episode, &run->settings, result, is_conclusive);
+  /* An episode that keeps being inconclusive loses its time: such loads count 2, 8, 32 … times. */
+  state->inconclusive_in_row = is_conclusive ? 0 : state->inconclusive_in_row + 1;
+  const int doublings = is_conclusive ? 0 : MIN(2 * state->inconclusive_in_row - 1, PENALTY_DOUBLINGS_MAX);
+  state->spent_ns += run->settings.time_ns << doublings;
   const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
                         !has_missed(result, "disk-data");
   state->conclusive += is_conclusive;
   state->covered_ns += is_conclusive ? run->settings.time_ns : 0;
   state->doubts += is_doubt;
   /* A turn has its own second try. */
-  state->needs_replacement = is_doubt && !state->needs_replacement && run->turns == 0;
+  state->needs_replacement = is_doubt && state->inconclusive_in_row == 1 && run->turns == 0;
   if (exit_code == EXIT_UNKNOWN && !pacing_has_fixed_load(settings) &&
       strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
       (has_missed(result, "operations") || has_missed(result, "writes")))

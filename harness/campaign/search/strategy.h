@@ -11,6 +11,7 @@
 #include "harness/campaign/search/pool.h"
 #include "harness/campaign/search/rarities.h"
 #include "harness/campaign/search/rotation.h"
+#include "harness/campaign/search/speeds.h"
 #include "harness/campaign/search/turns.h"
 #include "harness/campaign/search/variations.h"
 
@@ -21,10 +22,11 @@ struct strategy {
   struct fault_pool pool;
   struct rotation rotation;
   struct pacing pacing;
+  struct speeds speeds;
   struct turns turns;
   struct rarities rarities;
   struct episode_state {
-    int64_t spent_ns;   /* The sum of its loads; inconclusive ones count twice */
+    int64_t spent_ns;   /* The sum of its loads; inconclusive ones count several times */
     int64_t running_ns; /* Likewise, of those that have not ended */
     /* The sum of its conclusive loads, with those of other searches that count, and of those that only guide
      */
@@ -33,6 +35,7 @@ struct strategy {
     bool is_foreign; /* Another shard gives it its first run. */
     int64_t doubts;  /* Its runs that were inconclusive although their faults had an effect */
     int64_t conclusive;
+    int inconclusive_in_row;
     bool needs_replacement;
     bool has_advanced; /* Its last run covered new places. */
     bool is_blind;     /* Its last run could not tell whether there was a failover. */
@@ -45,6 +48,7 @@ struct strategy {
     VARIATION_FAILS
   } variations[VARIATIONS];
   int64_t runs;
+  int64_t jobs;            /* The number of runs that have overlapped so far, or that may */
   size_t pending_named;    /* The size of pool_pending_named() before the last run of those faults */
   bool has_given_up_named; /* Such a run has not made it smaller. */
   int64_t time_ns;         /* The duration of a load that is not stretched */
@@ -80,6 +84,9 @@ void planned_run_free(struct planned_run *run);
 
 /* Returns the settings for the trial of a variation. */
 struct settings strategy_trial(const struct strategy *strategy, enum variation variation, int64_t seed);
+
+/* Likewise for a speed (speeds.h). */
+struct settings strategy_speed_trial(const struct strategy *strategy, int64_t speed, int64_t seed);
 
 /* Call the first when a run starts and the second when it has ended, so that simultaneous runs differ. */
 void strategy_reserve(struct strategy *strategy, const struct planned_run *run);

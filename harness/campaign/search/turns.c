@@ -38,6 +38,14 @@ void turns_free(struct turns *turns) {
     free(turns->reasons[i]);
 }
 
+void turns_put_first(struct turns *turns, unsigned kind) {
+  for (size_t i = 1; i < KINDS_MAX; i++)
+    if (turns->order[i] == kind) {
+      turns->order[i] = turns->order[0];
+      turns->order[0] = kind;
+    }
+}
+
 /* Shards need not have the same seed, so the deal ignores the order. */
 void turns_deal(struct turns *turns, const struct fault_pool *pool, int64_t shard, int64_t shards) {
   assert(shard >= 1 && shard <= shards);

@@ -26,6 +26,8 @@ struct turns {
 void turns_init(struct turns *turns, const struct fault_pool *pool, uint64_t seed);
 void turns_free(struct turns *turns);
 
+void turns_put_first(struct turns *turns, unsigned kind);
+
 /* Excuses the kinds that have taken effect, and deals out the others among the shards. The first is 1. */
 void turns_deal(struct turns *turns, const struct fault_pool *pool, int64_t shard, int64_t shards);
 

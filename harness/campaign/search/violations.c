@@ -78,6 +78,9 @@ void search_note_problems(struct search *search, const json_t *result, unsigned 
   note_suspicious_gaps(search, result);
   if (!search->shrinking)
     note_undecided(search, result, exempt);
+}
+
+void search_note_space(struct search *search, const json_t *result) {
   const char *error = document_string(result, "error", NULL);
   search->is_out_of_space |= document_boolean(result, "out_of_space", false) ||
                              (error && space_explains(search->settings->store, error));
@@ -149,6 +152,7 @@ bool search_add_violations(struct search *search, const json_t *result, unsigned
 /* ---- Shrinking ---- */
 
 static void on_try(void *context, json_t *result) {
+  search_note_space(context, result);
   search_note_problems(context, result, 0);
   if (!search_add_violations(context, result, 0, EPISODE_SHRINKING))
     search_discard(context, result);

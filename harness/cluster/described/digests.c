@@ -162,6 +162,11 @@ struct digests *digests_compare(uv_loop_t *loop, const struct system_description
   return digests;
 }
 
+void digests_extend(struct digests *digests) {
+  if (!digests->generator)
+    digests->deadline_ns = MAX(digests->deadline_ns, time_running_ns() + digests->quiet_ns);
+}
+
 static void on_closed(uv_handle_t *handle) {
   struct digests *digests = handle->data;
   for (size_t i = 0; i < digests->count; i++) {

@@ -16,7 +16,7 @@
 #include "workloads/child.h"
 
 #define TICK_MS 250
-#define FAST_TICK_MS 50 /* polling interval during a leadership transfer */
+#define FAST_TICK_MS 50 /* polling interval in fast time, and during a leadership transfer */
 #define REVIVE_NS NS_PER_S
 #define ANSWER_WITHIN_NS (2 * NS_PER_S) /* includes the startup time of the client program */
 #define DEFAULT_SETUP_NS (50 * NS_PER_S)
@@ -242,13 +242,15 @@ static void begin_polling(struct supervisor *supervisor) {
 
 /* -- The periodic timer ---------------------------------------------------------------------------------- */
 
+static uint64_t tick_ms(const struct supervisor *supervisor) {
+  const bool is_transferring = supervisor->transfer && transfer_is_waiting(supervisor->transfer);
+  return is_transferring || (supervisor->options.is_fast && supervisor->prepared) ? FAST_TICK_MS : TICK_MS;
+}
+
 static void update_transfer(struct supervisor *supervisor) {
   /* The query `transfer` names no group. */
   transfer_note_primary(supervisor->transfer,
                         json_object_size(supervisor->leaders) > 1 ? -1 : supervisor->primary);
-  const uint64_t interval_ms = transfer_is_waiting(supervisor->transfer) ? FAST_TICK_MS : TICK_MS;
-  if (uv_timer_get_repeat(&supervisor->timer) != interval_ms)
-    uv_timer_set_repeat(&supervisor->timer, interval_ms);
 }
 
 static void on_tick(uv_timer_t *timer) {
@@ -260,6 +262,7 @@ static void on_tick(uv_timer_t *timer) {
   }
   if (supervisor->transfer)
     update_transfer(supervisor);
+  uv_timer_set_repeat(timer, tick_ms(supervisor));
   if (supervisor->prepared)
     poll_nodes(supervisor);
   else if (!supervisor->options.system->setup)
@@ -338,8 +341,9 @@ static void on_digests(void *context, const struct digests_report *report) {
 static void supervisor_compare(void *state, int64_t timeout_ns) {
   struct supervisor *supervisor = state;
   const struct node_options *options = &supervisor->options;
-  assert(!supervisor->digests);
-  if (options->system->reports_digest)
+  if (supervisor->digests)
+    digests_extend(supervisor->digests);
+  else if (options->system->reports_digest)
     supervisor->digests =
         digests_compare(options->loop, options->system, supervisor->addresses,
                         cluster_serving_nodes(options->cluster), timeout_ns, on_digests, supervisor);

@@ -9,7 +9,8 @@
  *   stop           heal all faults, then print {"event":"healed"}
  *   operations N   report N successful client operations, for faults that trigger on that count
  *   write N TIME   report that node N has acknowledged a write that was invoked at this monotonic time
- *   compare        compare the state of all replicas, then print {"event":"replicas"}
+ *   compare        compare the state of all replicas, then print {"event":"replicas"}; with a
+ *                  described system, a further one gives them more time
  *   end            heal, stop the masters and exit; SIGTERM and end of input do the same */
 #include <signal.h>
 #include <stdio.h>
@@ -25,7 +26,7 @@ struct nemesis_settings {
   const char *inject, *heal;
   struct cluster_settings cluster;
   struct nemesis_options nemesis;
-  int64_t seed, cluster_id;
+  int64_t seed, cluster_id, speed, last_stop_ns;
   struct flag_list paces;
   const char *directory, *pcap, *tls, *required, *workload;
   bool wait, node_workers, counts_traffic;
@@ -156,6 +157,8 @@ static int host_run(void *context) {
                                         .heal = settings->heal,
                                         .cluster_id = settings->cluster_id ? (uint64_t)settings->cluster_id
                                                                            : random_seed_from_system() >> 12,
+                                        .speed = settings->speed,
+                                        .last_stop_ns = settings->last_stop_ns,
                                         .nemesis = nemesis,
                                         .required = settings->required,
                                         .waits = settings->wait,
@@ -200,6 +203,8 @@ static int check(struct nemesis_settings *settings, struct error *error) {
     status = fault_pace_check(settings->paces.items[i], error);
   if (status == 0)
     status = cluster_settings_check(&settings->cluster, error);
+  if (status == 0 && settings->speed > 1)
+    status = cluster_settings_check_speed(&settings->cluster, error);
   if (status == 0)
     system_use_workload(settings->cluster.system, settings->workload);
   /* The schedule is not checked here: the owner reports an unreadable one as an event. */
@@ -247,6 +252,7 @@ int nemesis_command(int argc, char **argv) {
       SEQUEL_FLAGS(&s.nemesis.follow_ups, &s.nemesis.until_failover_ns),
       HOLD_ISOLATED_FLAG(&s.nemesis.hold_isolated_ns),
       PLACE_FLAGS(&s.nemesis.places, &s.nemesis.synced_start),
+      RUN_TIME_FLAGS(&s.speed, &s.last_stop_ns),
       {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",
        "lengthen faults on the primary up to this time while they cause no failover (default: never)", 0,
        86400e9},

@@ -1,7 +1,5 @@
 /* disk_limits.c: withdraws the violations that a limit of the simulated disks on this machine may explain
  * (docs/internals/fault-injection.md). */
-#include <stdlib.h>
-
 #include "harness/judge/verdict/internal.h"
 
 #define NEVER_NS INT64_MAX
@@ -61,12 +59,7 @@ static void withdraw_explained(const struct run_evidence *evidence, const struct
   FOR_EACH_ENTRY (entry, judgement) {
     if (entry->status != IS_VIOLATED || violated_by_ns(evidence, entry) < limit->from_ns)
       continue;
-    struct bytes text = {0};
-    bytes_append_format(&text, "Unknown, because %s. %s", limit->cause, entry->text);
-    free(entry->text);
-    entry->text = (char *)text.data;
-    entry->status = IS_UNDECIDED;
-    entry->warning = warning_find(limit->code);
+    entry_withdraw(entry, limit->code, limit->cause);
     entry_say(entry, "%s, --allow %s makes this a violation.", limit->remedy, limit->code);
   }
 }

@@ -15,6 +15,7 @@ judge_function judge_mounts, judge_file_workload; /* mounts.c and files.c */
 judge_function judge_client_exits;                /* client_exits.c */
 judge_function judge_cold_locks, judge_tokens;    /* locks.c */
 judge_function judge_disk_limits;                 /* disk_limits.c */
+judge_function judge_fast_time;                   /* fast_time.c */
 judge_function judge_assertions;                  /* assertions.c */
 judge_function judge_volumes;                     /* images.c */
 /* members.c: these use only `evidence->result` and the policy for crashes, so upgrade.c can use them. */

@@ -41,6 +41,16 @@ struct entry *judgement_add(struct judgement *judgement, enum entry_status statu
   return entry;
 }
 
+void entry_withdraw(struct entry *entry, const char *code, const char *cause) {
+  assert(entry->status == IS_VIOLATED && warning_find(code));
+  struct bytes text = {0};
+  bytes_append_format(&text, "Unknown, because %s. %s", cause, entry->text);
+  free(entry->text);
+  entry->text = (char *)text.data;
+  entry->status = IS_UNDECIDED;
+  entry->warning = warning_find(code);
+}
+
 void judgement_copy(struct judgement *judgement, const struct entry *entry) {
   judgement->check = entry->check;
   struct entry *copy =

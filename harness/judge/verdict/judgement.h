@@ -46,8 +46,13 @@ extern const char *const usual_classes[CHECKS];
 #define CLASS_CLIENT_EXIT "client exit"
 #define CLASS_LOG "log error: " /* The message follows. */
 
+/* The code of a violation that awaits a run at the true rate, and of the note that it did not recur there */
+#define CODE_FAST_TIME "fast-time"
+
 /* The member of a result that says whether other runs may have slowed a system that did not recover. */
 #define RECOVERY_CROWDED "recovery_crowded"
+/* Likewise: replicas that differed have had their time without other runs. */
+#define COMPARED_ALONE "compared_alone"
 
 struct class_name {
   char text[300];
@@ -90,6 +95,9 @@ struct entry *entry_append(struct entry *entry, const char *format, ...)
 #define add_doubt(judgement, class, ...) entry_say(judgement_add(judgement, IS_UNDECIDED, class), __VA_ARGS__)
 #define add_gap(judgement, class, ...) entry_say(judgement_add(judgement, IS_UNEXERCISED, class), __VA_ARGS__)
 #define add_caveat(judgement, class, ...) entry_say(judgement_add(judgement, IS_CAVEAT, class), __VA_ARGS__)
+
+/* Makes a violation undecided. `cause` completes "Unknown, because". */
+void entry_withdraw(struct entry *entry, const char *code, const char *cause);
 
 /* Returns the first such entry, or NULL. */
 struct entry *judgement_find(const struct judgement *judgement, enum check check, enum entry_status status);

@@ -76,6 +76,27 @@ struct class_name class_of_history(const json_t *result) {
                     document_string(result, "phenomenon", ""));
 }
 
+/* With groups, the timeline links each leader to the one that it replaced. */
+static bool has_new_leader(const struct timeline *timeline) {
+  const struct timeline_primary *last = NULL;
+  for (size_t i = 0; i < timeline->primary_count; i++) {
+    const struct timeline_primary *primary = &timeline->primaries[i],
+                                  *before = timeline->groups ? primary->previous : last;
+    if (!*primary->node)
+      continue;
+    if (before && strcmp(before->node, primary->node) != 0)
+      return true;
+    last = primary;
+  }
+  return false;
+}
+
+/* Asynchronous replication promises to keep a write only while its leader stays. */
+static bool allows_loss(const struct run_evidence *evidence) {
+  return strict_allows(&evidence->settings->strict, "failover-losses") &&
+         evidence->settings->consistency.level == CONSISTENCY_WRITES && has_new_leader(evidence->timeline);
+}
+
 bool judge_final_read(const struct run_evidence *evidence, struct judgement *judgement) {
   const json_t *read = json_object_get(evidence->result, "final_read");
   const int64_t lost = document_integer(read, "lost", 0),
@@ -83,7 +104,11 @@ bool judge_final_read(const struct run_evidence *evidence, struct judgement *jud
                 committed = document_integer(read, "lost_unacknowledged", 0),
                 missing = document_integer(read, "missing", 0);
   const char *start = judgement_lead(judgement) ? "The" : "Lost or unexpected data: the";
-  if (title_of_final_read(evidence->result)) {
+  if (title_of_final_read(evidence->result) && allows_loss(evidence)) {
+    add_caveat(judgement, "failover losses",
+               "After a failover, the final read lacks %s of %s acknowledged items.", COUNT_TEXT(lost),
+               COUNT_TEXT(document_integer(read, "acknowledged", 0)));
+  } else if (title_of_final_read(evidence->result)) {
     const char *class = final_read_shows_loss(evidence->result) ? CLASS_LOST : CLASS_STALE;
     struct entry *entry =
         add_violation(judgement, class, "%s final read lacks %s of %s acknowledged items.", start,

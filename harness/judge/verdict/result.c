@@ -163,11 +163,15 @@ static void add_timeline(json_t *result, const struct run_evidence *evidence) {
   json_object_set_new(result, "live", timeline->liveness_known ? json_boolean(timeline->live) : json_null());
   json_object_set_new(result, "replicas", json_string(replicas_name(timeline->replicas)));
   json_object_set_new(result, "liveness", json_string(liveness_name(evidence)));
+  if (timeline->has_compared_alone)
+    json_object_set_new(result, COMPARED_ALONE, json_true());
   if (timeline->replica_nodes)
     json_object_set(result, "replica_nodes", timeline->replica_nodes);
   json_object_set_new(result, "interrupted", json_boolean(was_interrupted(evidence)));
   if (evidence->outcome->refused)
     json_object_set_new(result, "refused", json_true());
+  if (evidence->settings->speed > 1)
+    document_set(result, "speed", evidence->settings->speed);
   if (evidence->settings->online)
     json_object_set_new(result, "online", online_json(timeline));
   add_disk_warning(result, timeline);

@@ -164,6 +164,7 @@ static const struct row {
     {CHECK_HISTORY, judge_tokens},
     {CHECK_HISTORY, judge_codes},
     {CHECK_SITUATIONS, judge_disk_limits},
+    {CHECK_SITUATIONS, judge_fast_time},
     {CHECK_HISTORY, judge_pass},
 };
 

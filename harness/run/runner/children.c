@@ -202,6 +202,8 @@ static void on_nemesis_line(struct child *child, const char *text) {
     return;
   }
   const char *kind = document_string(event, "event", "");
+  if (strcmp(kind, "replicas") == 0 && runner->crowd.has_compared_alone)
+    json_object_set_new(event, "alone", json_true());
   runner_note(runner, json_incref(event));
   if (strcmp(kind, "cluster") == 0 || strcmp(kind, "refused") == 0) {
     struct runner_outcome *outcome = runner->plan->outcome;

@@ -31,7 +31,7 @@ static void add_demands(struct words *words, const struct settings *settings) {
 
 /* Passes on the cluster flags of `assay run`, with names and paths already resolved. */
 void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
-  const struct settings usual = {.cluster = {CLUSTER_SETTINGS_DEFAULTS}};
+  const struct settings usual = {.cluster = {CLUSTER_SETTINGS_DEFAULTS}, .speed = 1};
   struct settings resolved = *plan->settings;
   struct cluster_settings *cluster = &resolved.cluster;
   cluster->provider_name = provider_name(cluster->provider);
@@ -39,7 +39,9 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   cluster->master = cluster->master_path[0] ? cluster->master_path : NULL;
   cluster->old_master = cluster->old_master ? cluster->old_master_path : NULL;
   const struct flag flags[] = {
-      CLUSTER_FLAGS(cluster), PLACE_FLAGS(&resolved.places, &resolved.synced_start),
+      CLUSTER_FLAGS(cluster),
+      PLACE_FLAGS(&resolved.places, &resolved.synced_start),
+      RUN_TIME_FLAGS(&resolved.speed, &resolved.last_stop_ns),
       COMMAND_FLAGS(&resolved.inject, &resolved.heal),
       SEQUEL_FLAGS(&resolved.follow_ups, &resolved.until_failover_ns),
       PACE_FLAGS(&resolved.paces, &resolved.fault_interval_ns, &resolved.fault_duration_ns)};
@@ -60,8 +62,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
   words_add(words, "--seed=%" PRId64, resolved.seed);
   words_add(words, "--upgrade-time=%" PRId64 "ns", resolved.time_ns);
   if (!resolved.fault_duration_given)
-    words_add(words, "--await-failover=%" PRId64 "ns",
-              system_scale_ns(cluster->system, FAILOVER_WAIT_MAX_NS));
+    words_add(words, "--await-failover=%" PRId64 "ns", settings_failover_wait_ns(&resolved));
   if (!cluster->system->file_system)
     words_add(words, "--workload=%s", resolved.workload);
   if (resolved.schedule)
@@ -119,6 +120,8 @@ void command_of_client(struct words *words, const struct runner_plan *plan, cons
     words_add(words, "--reread-after=%" PRId64 "ns", settings->consistency.bound_ns);
   if (consistency_is_weak(settings->consistency))
     words_add(words, "--long-lived-keys");
+  if (settings->speed > 1)
+    words_add(words, "--clock-of=%s", plan->run);
   words_add(words, "--reads=%s", settings->reads_name);
   if (settings->bug && bugs_find(settings->bug, NULL) == 0)
     words_add(words, "--bug=%s", settings->bug);

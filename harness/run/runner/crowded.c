@@ -1,5 +1,6 @@
 /* crowded.c: gives a cluster that misses its deadline beside other runs more time. A repeat in a new cluster
  * could not tell a rare hang from overload. */
+#include "harness/cluster/owner.h"
 #include "harness/common/crowd.h"
 #include "harness/run/runner/internal.h"
 
@@ -38,4 +39,23 @@ void runner_rejoin_crowd(struct runner *runner) {
   if (runner->crowd.is_waiting)
     crowd_enter(crowd_member(), CROWD_RUNNING);
   runner->crowd.is_waiting = false;
+}
+
+/* Divergence is often too rare to recur in a repeat. The reference master compares at one index, and needs no
+ * time. */
+void runner_watch_comparison(struct runner *runner) {
+  const struct system_description *system = runner->plan->settings->cluster.system;
+  struct runner_crowd *crowd = &runner->crowd;
+  if (runner->phase != COMPARING || system->ours)
+    return;
+  const int64_t period_ns = system_scale_ns(system, OWNER_COMPARE_NS) / 3;
+  crowd->comparing_ns = crowd->comparing_ns ?: time_running_ns();
+  if (time_running_ns() - crowd->comparing_ns < 2 * period_ns)
+    return;
+  const enum crowd_verdict verdict = runner_await_crowd(runner, period_ns);
+  crowd->has_compared_alone = verdict == CROWD_WAS_ABSENT;
+  if (verdict != CROWD_IS_AWAITED)
+    return;
+  child_write(&runner->nemesis, "compare\n");
+  runner_extend_comparison(runner);
 }

@@ -46,6 +46,8 @@ struct runner_client {
 
 /* The other runs of the same command (harness/common/crowd.h). */
 struct runner_crowd {
+  int64_t comparing_ns; /* When the comparison of the replicas began, or 0 */
+  bool has_compared_alone;
   int64_t running_ns, present_ns; /* when one was last seen running, and running or waiting; 0 if never */
   bool is_waiting;
 };
@@ -120,6 +122,7 @@ void runner_advance(struct runner *runner);
 /* Sets the deadline of the phase. A stall of the machine does not count towards it. */
 void runner_set_deadline(struct runner *runner, int64_t after_ns);
 
+void runner_extend_comparison(struct runner *runner);
 /* Restarts the deadline of the healing phase, because a drifted clock is still returning to the true time. */
 void runner_await_clocks(struct runner *runner);
 /* Restarts the deadline of the last heals, if they are under way. */
@@ -165,6 +168,8 @@ enum crowd_verdict {
 enum crowd_verdict runner_await_crowd(struct runner *runner, int64_t period_ns);
 /* Ends that wait, if there was one, because the system has recovered. */
 void runner_rejoin_crowd(struct runner *runner);
+/* Call this several times a second. It keeps replicas that differ from being judged beside other runs. */
+void runner_watch_comparison(struct runner *runner);
 
 /* Shows why a phase goes on (overtime.c). */
 void runner_announce(struct runner *runner, const char *reason);

@@ -91,6 +91,11 @@ void runner_extend_heal(struct runner *runner) {
     runner_set_deadline(runner, heal_time_ns(runner));
 }
 
+void runner_extend_comparison(struct runner *runner) {
+  assert(runner->phase == COMPARING);
+  runner_set_deadline(runner, scaled_ns(runner, COMPARE_TIMEOUT_NS));
+}
+
 void runner_extend_start(struct runner *runner, int64_t extra_ns) {
   assert(runner->phase == STARTING);
   runner_set_deadline(runner, ready_timeout_ns(runner) + extra_ns);
@@ -397,7 +402,7 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     break;
   case COMPARING:
     child_write(&runner->nemesis, "compare\n");
-    runner_set_deadline(runner, scaled_ns(runner, COMPARE_TIMEOUT_NS));
+    runner_extend_comparison(runner);
     break;
   case ENDING:
     child_write(&runner->nemesis, "end\n");
@@ -607,6 +612,7 @@ static void on_tick(uv_timer_t *timer) {
   runner_note_log_sizes(runner);
   runner_check_space(runner);
   runner_note_crowd(runner);
+  runner_watch_comparison(runner);
   runner_count_traffic(runner);
   runner_watch_recovery(runner);
 }

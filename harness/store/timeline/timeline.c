@@ -240,6 +240,7 @@ static void take_replicas(struct timeline *timeline, const json_t *event) {
     timeline->replicas = document_boolean(event, "equal", false) ? REPLICAS_EQUAL : REPLICAS_DIVERGED;
   else
     timeline->replicas = REPLICAS_NOT_COMPARABLE;
+  timeline->has_compared_alone = document_boolean(event, "alone", false);
   json_decref(timeline->replica_nodes);
   timeline->replica_nodes = json_incref(json_object_get(event, "nodes"));
 }
@@ -287,6 +288,8 @@ static void take(struct timeline *timeline, json_t *event) {
     timeline->places = json_incref(event);
   else if (strcmp(kind, "outside-volumes") == 0 && !timeline->outside_volumes)
     timeline->outside_volumes = json_incref(event);
+  else if (strcmp(kind, "true-rate") == 0 && !timeline->true_rate)
+    timeline->true_rate = json_incref(event);
   else if (strcmp(kind, "done") == 0)
     take_done(timeline, event);
   else if (strcmp(kind, "data-read") == 0)
@@ -527,6 +530,7 @@ void timeline_free(struct timeline *timeline) {
   json_decref(timeline->probe);
   json_decref(timeline->places);
   json_decref(timeline->outside_volumes);
+  json_decref(timeline->true_rate);
   json_decref(timeline->unavailable);
   json_decref(timeline->asked);
   json_decref(timeline->cold_locks);

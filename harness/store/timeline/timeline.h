@@ -133,6 +133,7 @@ struct timeline {
   struct timeline_final_read final_read;
   struct timeline_data data;
   json_t *places;          /* The event with the coverage of crash points, or NULL */
+  json_t *true_rate;       /* The event that ended fast time, or NULL */
   json_t *outside_volumes; /* The event with the files that changed there, or NULL */
   json_t *probe;           /* The event of harness/settings/probe.h, or NULL */
   int64_t paged_listings;
@@ -144,6 +145,7 @@ struct timeline {
   char members[400];
   enum replicas_verdict replicas;
   /* The "nodes" member of the last "replicas" event; NULL if the replicas were not compared */
+  bool has_compared_alone; /* They differed for long, and at the end no other run was active. */
   json_t *replica_nodes;
   json_t *followed;     /* The final event of the online check; NULL if there was none or it was stopped */
   json_t *violation;    /* The violation that the online check found, or NULL */

@@ -60,7 +60,7 @@ unsigned short filter_build(struct sock_filter rules[FILTER_RULES_MAX]) {
   struct filter filter = {rules, 0};
   uint32_t skewed = 0;
   for (clockid_t clock = 0; clock <= CLOCK_TAI; clock++)
-    skewed |= (uint32_t)clock_is_skewed(clock) << clock;
+    skewed |= (uint32_t)clock_is_on_page(clock) << clock;
   add(&filter, RULES(LOAD(arch), SKIP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), PASS, LOAD(nr)));
   for (size_t i = 0; i < timed_call_count; i++)
     add_wait(&filter, &timed_calls[i]);

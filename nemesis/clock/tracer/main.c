@@ -84,22 +84,26 @@ static bool is_server(struct thread *leader, int64_t now_ns) {
   return may_be && now_ns - leader->serving_ns >= RELEASE_DELAY_NS;
 }
 
+static void release(pid_t process) {
+  struct thread *thread;
+  for (size_t place = 0; (thread = thread_next(&place));)
+    if (thread->process == process && !thread->is_filtered) {
+      thread->is_leaving = true;
+      trace(PTRACE_INTERRUPT, thread->tid, 0, 0);
+    }
+}
+
 /* Lets go of a server that has the shim, so that it runs at full speed and a debugger can attach. */
 static void release_servers(void) {
   const int64_t now_ns = time_monotonic_ns();
-  struct thread *leader, *thread;
+  struct thread *leader;
   for (size_t place = 0; (leader = thread_next(&place));) {
     if (leader->tid != leader->process || leader->is_filtered || leader->is_leaving ||
         leader->phase != PHASE_NONE || now_ns < leader->look_ns)
       continue;
     leader->look_ns = now_ns + (now_ns - leader->born_ns) / 4; /* An old process is rarely inspected. */
-    if (!is_server(leader, now_ns))
-      continue;
-    for (size_t other = 0; (thread = thread_next(&other));)
-      if (thread->process == leader->tid && !thread->is_filtered) {
-        thread->is_leaving = true;
-        trace(PTRACE_INTERRUPT, thread->tid, 0, 0);
-      }
+    if (is_server(leader, now_ns))
+      release(leader->tid);
   }
 }
 
@@ -195,6 +199,22 @@ static int admit(pid_t pid) {
   return 0;
 }
 
+static bool reply(int failure) {
+  return send(STDIN_FILENO, &failure, sizeof failure, MSG_NOSIGNAL) == sizeof failure;
+}
+
+/* Its caller stops the tracer next, which would kill it through any thread that is still traced. */
+static pid_t leaving_process;
+
+static void reply_if_left(void) {
+  const struct thread *thread;
+  for (size_t place = 0; (thread = thread_next(&place));)
+    if (thread->process == leaving_process)
+      return;
+  leaving_process = 0;
+  reply(0);
+}
+
 /* Answers an enum tracer_request, if there is one. Returns false if the nemesis has closed the socket. */
 static bool answer(void) {
   _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))];
@@ -210,8 +230,11 @@ static bool answer(void) {
   memcpy(&sender, CMSG_DATA(CMSG_FIRSTHDR(&message)), sizeof sender);
   if (request == TRACER_EXPECT_DRIFT)
     waits_expect_drift();
-  const int failure = request == TRACER_JOIN ? admit(sender.pid) : 0;
-  return send(STDIN_FILENO, &failure, sizeof failure, MSG_NOSIGNAL) == sizeof failure;
+  if (request != TRACER_LEAVE)
+    return reply(request == TRACER_JOIN ? admit(sender.pid) : 0);
+  leaving_process = sender.pid;
+  release(sender.pid);
+  return true;
 }
 
 static volatile sig_atomic_t is_tick;
@@ -253,9 +276,12 @@ static void serve(void) {
     is_tick = false;
     if (!answer())
       return;
+    if (leaving_process != 0)
+      reply_if_left();
     waits_follow_rate();
     timers_follow_rate();
-    release_servers();
+    if (skew_page->port != CLOCK_NO_SERVER)
+      release_servers();
   }
 }
 

@@ -86,8 +86,10 @@ void readers_answer(struct thread *thread, struct call *call) {
     return;
   if (call->number == SYS_clock_gettime && before.tv_nsec == VDSO_WANTS_TRUE_TIME)
     return;
-  skew_page->seen = skew_page->sequence + 1;
-  readers_note(thread);
+  if (call->number != SYS_clock_gettime || clock_is_skewed((clockid_t)call->arguments[0])) {
+    skew_page->seen = skew_page->sequence + 1;
+    readers_note(thread);
+  }
   call->result = write_time(thread, call);
   call->number = NO_CALL;
   call_set(thread, call);

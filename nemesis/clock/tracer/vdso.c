@@ -33,13 +33,14 @@ static void report(void) {
 }
 
 static struct timespec own_time(clockid_t clock) {
-  report();
+  if (clock_is_skewed(clock))
+    report();
   const int64_t own_ns = clock_page_time_ns(&vdso_data.page, clock, true_ns);
   return (struct timespec){own_ns / SECOND_NS, own_ns % SECOND_NS};
 }
 
 int vdso_clock_gettime(clockid_t clock, struct timespec *now) {
-  if (!clock_is_skewed(clock))
+  if (!clock_is_on_page(clock))
     return vdso_data.kernel_gettime(clock, now);
   *now = own_time(clock);
   return 0;

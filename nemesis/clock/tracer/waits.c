@@ -57,7 +57,8 @@ static void convert(const struct thread *thread, struct call *call, int64_t dura
 }
 
 static bool may_drift(int64_t now_ns) {
-  return skew_page->sequence < expected_sequence || now_ns < clock_page_read(skew_page).now.from_ns;
+  const struct clock_lines lines = clock_page_read(skew_page);
+  return skew_page->sequence < expected_sequence || clock_shared_ns(&lines.speed, now_ns) < lines.now.from_ns;
 }
 
 void waits_begin(struct thread *thread, struct call *call) {

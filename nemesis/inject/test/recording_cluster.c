@@ -19,7 +19,7 @@ struct cluster *recording_reset(void) {
                                                               .changes_members = true,
                                                               .is_self_contained = true},
                                                    .ours = true};
-  static struct cluster cluster = {.system = &system};
+  static struct cluster cluster = {.system = &system, .speed = 1};
   for (size_t i = 0; i < NODES; i++)
     states[i] = i < RECORDING_MEMBERS ? NODE_RUNNING : NODE_STOPPED;
   bytes_clear(&calls);

@@ -380,3 +380,94 @@ Test(strategy, the_faults_that_reach_a_rare_assertion_get_more_runs_but_not_all)
   cr_expect_gt(guided, usual + 10, "%d against %d", guided, usual);
   cr_expect_lt(guided, 60);
 }
+
+/* ---- Fast time ---- */
+
+static json_t *result_with_failover(const struct planned_run *run, int64_t failover_ms) {
+  return json_pack("{s:s, s:I, s:{s:I}, s:[{s:s, s:b}]}", "verdict", "valid", "speed",
+                   (json_int_t)run->settings.speed, "evidence", "longest_failover_ms",
+                   (json_int_t)(failover_ms / run->settings.speed), "situations", "name",
+                   "failover:partition", "reached", true);
+}
+
+/* Simulates a search of a system that serves steadily up to the speed `tolerated`. Returns the percentage of
+ * its load that was in fast time. */
+static int64_t search_with_speeds(int64_t failover_ms, int64_t tolerated) {
+  int64_t fast_ns = 0, all_ns = 0;
+  begin(1);
+  for (int64_t seed = 0; seed < 300; seed++) {
+    for (int64_t speed; (speed = speeds_next_trial(&strategy.speeds, strategy.pacing.failover_ns));) {
+      strategy.speeds.is_on_trial = true;
+      speeds_record_trial(&strategy.speeds, speed, speed <= tolerated);
+    }
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    cr_assert_leq(run.settings.speed, tolerated);
+    cr_assert(run.settings.speed == 1 || run.settings.rate > 0);
+    fast_ns += run.settings.speed > 1 ? run.settings.time_ns : 0;
+    all_ns += run.settings.time_ns;
+    strategy_reserve(&strategy, &run);
+    strategy_release(&strategy, &run);
+    record(&run, result_with_failover(&run, failover_ms));
+  }
+  return 100 * fast_ns / all_ns;
+}
+
+Test(strategy, slow_failovers_lead_to_the_highest_useful_speed_that_is_tolerated) {
+  static const struct {
+    int64_t failover_ms, tolerated, speed;
+  } cases[] = {{900, 64, 1}, {1500, 64, 3}, {5000, 64, 10}, {30000, 64, 16}, {30000, 5, 4}, {30000, 1, 1}};
+  for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+    const int64_t fast_percent = search_with_speeds(cases[i].failover_ms, cases[i].tolerated);
+    cr_expect_eq(strategy.speeds.current, cases[i].speed, "case %zu", i);
+    cr_expect(cases[i].speed == 1 ? fast_percent == 0 : fast_percent > 50 && fast_percent < 88,
+              "case %zu: %ld", i, fast_percent);
+  }
+}
+
+Test(strategy, locks_bounds_on_staleness_and_given_times_keep_the_true_rate) {
+  const struct settings usual = settings;
+  settings.workload = "lock";
+  cr_expect_eq(search_with_speeds(30000, 64), 0);
+  settings = usual;
+  settings.consistency = (struct consistency){.level = CONSISTENCY_STALE, .bound_ns = NS_PER_S};
+  cr_expect_eq(search_with_speeds(30000, 64), 0);
+  settings = usual;
+  settings.given.time = true;
+  cr_expect_eq(search_with_speeds(30000, 64), 0);
+  settings = usual;
+  settings.given.speed = true;
+  cr_expect_eq(search_with_speeds(30000, 64), 0);
+}
+
+Test(strategy, an_inconclusive_fast_run_lowers_the_speed_only_if_the_true_rate_does_better) {
+  search_with_speeds(30000, 64);
+  for (size_t episode = 0; episode < 2; episode++) {
+    const bool is_conclusive = episode == 1;
+    strategy.speeds.episodes[episode].suspected = 16;
+    cr_expect_eq(speeds_allowed(&strategy.speeds, episode, &settings), 1);
+    speeds_record(&strategy.speeds, episode, &settings, NULL, is_conclusive);
+    cr_expect_eq(strategy.speeds.current, is_conclusive ? 8 : 16);
+    cr_expect_eq(speeds_allowed(&strategy.speeds, episode, &settings), is_conclusive ? 8 : 1);
+  }
+}
+
+Test(strategy, an_episode_that_keeps_being_inconclusive_loses_its_time) {
+  int outages = 0, crashes = 0;
+  begin(1);
+  for (int64_t seed = 0; seed < 600; seed++) {
+    struct planned_run run;
+    cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+    crashes += strcmp(run.name, "crash") == 0;
+    if (strcmp(run.name, "outage") != 0) {
+      finish(&run, true);
+      continue;
+    }
+    outages++;
+    json_t *result = json_pack("{s:s}", "verdict", "vacuous");
+    strategy_record(&strategy, &run, result, false);
+    json_decref(result);
+    planned_run_free(&run);
+  }
+  cr_expect(outages >= 2 && outages <= 4 && crashes > 4 * outages, "%d and %d", outages, crashes);
+}
