@@ -48,9 +48,7 @@ int client_clock_open(const char *directory, const struct system_description *sy
 void client_clock_close(struct client_clock *clock) {
   if (!clock)
     return;
-  if (clock->tracer.pid != 0)
-    clock_tracer_leave(&clock->tracer);
-  clock_tracer_stop(&clock->tracer);
+  clock_tracer_leave(&clock->tracer);
   clock_shim_close(&clock->shim);
   free(clock);
 }

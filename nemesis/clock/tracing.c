@@ -126,8 +126,14 @@ bool clock_tracer_join(const struct clock_tracer *tracer) {
   return true;
 }
 
-bool clock_tracer_leave(const struct clock_tracer *tracer) {
-  return ask(tracer, TRACER_LEAVE);
+void clock_tracer_leave(struct clock_tracer *tracer) {
+  if (tracer->pid == 0)
+    return;
+  send(tracer->socket, &(char){TRACER_LEAVE}, 1, MSG_NOSIGNAL);
+  if (!reap_by(tracer->pid, time_monotonic_ns() + ANSWER_TIMEOUT_S * NS_PER_S, &(int){0}))
+    kill_and_reap(tracer->pid, NULL);
+  close(tracer->socket);
+  *tracer = (struct clock_tracer){0};
 }
 
 int clock_tracer_expect_drift(const struct clock_tracer *tracer, struct error *error) {

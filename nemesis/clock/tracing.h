@@ -9,7 +9,7 @@ struct clock_tracer {
   int socket;
 };
 
-/* A request is one byte, and its answer is an int with 0 or an errno value. */
+/* A request is one byte, and its answer is an int with 0 or an errno value. TRACER_LEAVE has none. */
 enum tracer_request { TRACER_JOIN, TRACER_LEAVE, TRACER_EXPECT_DRIFT };
 
 /* Returns ERR_UNSUPPORTED, with the cause and the fix, if the tracer cannot work on this machine. */
@@ -24,8 +24,9 @@ void clock_tracer_stop(struct clock_tracer *tracer); /* Accepts a tracer that is
 /* Makes the tracer follow the calling process and its descendants. A process keeps the true time until its
  * next exec. Call it in one process at a time. Returns false with errno set. */
 bool clock_tracer_join(const struct clock_tracer *tracer);
-/* Undoes that for a caller that has not called exec since, so that it survives clock_tracer_stop(). */
-bool clock_tracer_leave(const struct clock_tracer *tracer);
+/* Like clock_tracer_stop(), for a caller that has joined and must survive. It must not have called exec
+ * since. */
+void clock_tracer_leave(struct clock_tracer *tracer);
 
 /* Call it just before a setting that may slow the clock down. Returns ERR_IO if the tracer does not answer.
  */

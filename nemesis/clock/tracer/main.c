@@ -199,20 +199,16 @@ static int admit(pid_t pid) {
   return 0;
 }
 
-static bool reply(int failure) {
-  return send(STDIN_FILENO, &failure, sizeof failure, MSG_NOSIGNAL) == sizeof failure;
-}
-
-/* Its caller stops the tracer next, which would kill it through any thread that is still traced. */
+/* The tracer ends once this process has left. Its end would kill it through any thread that is still traced.
+ */
 static pid_t leaving_process;
 
-static void reply_if_left(void) {
+static bool has_left(pid_t process) {
   const struct thread *thread;
   for (size_t place = 0; (thread = thread_next(&place));)
-    if (thread->process == leaving_process)
-      return;
-  leaving_process = 0;
-  reply(0);
+    if (thread->process == process)
+      return false;
+  return true;
 }
 
 /* Answers an enum tracer_request, if there is one. Returns false if the nemesis has closed the socket. */
@@ -230,11 +226,13 @@ static bool answer(void) {
   memcpy(&sender, CMSG_DATA(CMSG_FIRSTHDR(&message)), sizeof sender);
   if (request == TRACER_EXPECT_DRIFT)
     waits_expect_drift();
-  if (request != TRACER_LEAVE)
-    return reply(request == TRACER_JOIN ? admit(sender.pid) : 0);
-  leaving_process = sender.pid;
-  release(sender.pid);
-  return true;
+  if (request == TRACER_LEAVE) {
+    leaving_process = sender.pid;
+    release(sender.pid);
+    return true;
+  }
+  const int failure = request == TRACER_JOIN ? admit(sender.pid) : 0;
+  return send(STDIN_FILENO, &failure, sizeof failure, MSG_NOSIGNAL) == sizeof failure;
 }
 
 static volatile sig_atomic_t is_tick;
@@ -274,10 +272,8 @@ static void serve(void) {
     if (!is_tick)
       continue;
     is_tick = false;
-    if (!answer())
+    if (!answer() || (leaving_process != 0 && has_left(leaving_process)))
       return;
-    if (leaving_process != 0)
-      reply_if_left();
     waits_follow_rate();
     timers_follow_rate();
     if (skew_page->port != CLOCK_NO_SERVER)
