@@ -5,16 +5,20 @@
 #include <sys/param.h>
 #include <sys/resource.h>
 
-#define SHARE 0.7 /* Runs have peaks, such as their start and their check. */
+#define SHARE 0.7          /* Runs have peaks, such as their start and their check. */
+#define SHARE_OF_PAIR 0.95 /* Otherwise a run that needs most of one core would leave a second one idle. */
 #define GROWTH_MAX 3
 #define RUNS_AT_FIRST 2
 #define CORES_PER_RUN_MIN 0.05
 #define PERIOD_MIN_NS (3 * NS_PER_S)
 
-int64_t capacity_of(const struct usage *usage) {
+static double runs_within(const struct usage *usage, double share) {
   const double each = fmax(usage->cores_per_run, CORES_PER_RUN_MIN);
-  double runs = usage->runs + (SHARE * usage->cores - usage->busy) / each;
-  runs = fmin(runs, SHARE * usage->quota / each);
+  return fmin(usage->runs + (share * usage->cores - usage->busy) / each, share * usage->quota / each);
+}
+
+int64_t capacity_of(const struct usage *usage) {
+  double runs = fmax(runs_within(usage, SHARE), fmin(runs_within(usage, SHARE_OF_PAIR), 2));
   runs = fmin(runs, SHARE * usage->memory / fmax(usage->memory_per_run, 1));
   return (int64_t)fmax(1, fmin(runs, GROWTH_MAX * ceil(usage->runs)));
 }

@@ -2,11 +2,15 @@
  * (docs/reference/fast-time.md). */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "harness/campaign/search/task.h"
 #include "harness/common/stops.h"
 #include "harness/store/recorded_schedule.h"
 
+#define CONFIRMATION_MIN_NS (30 * NS_PER_S) /* A load of this length is allowed even after the budget. */
+#define FIRST_FAULT_MS 500                  /* These two are before the stretching. */
+#define AFTER_FAULTS_MS 300
 #define UNKNOWN_ONE_IN 50 /* A steady system leaves at most this part of the outcomes unknown. */
 
 static bool has_code(const json_t *result, const char *code) {
@@ -92,16 +96,55 @@ static void conclude_confirmation(struct search *search, struct task *task, json
     search_note_problems(search, task->fast_result, 0);
 }
 
-/* Returns the path of the run's schedule for the true rate, or NULL. Sets the duration of its load. */
-static char *write_stretched(const json_t *result, struct settings *settings, struct error *error) {
-  const char *run = document_string(result, "run", "");
-  json_t *schedule = document_read_in(run, "schedule.json", error);
-  if (!schedule)
-    return NULL;
+/* Later faults cannot have caused a crash. Returns the true time at which the load may end. */
+static int64_t relevant_load_ms(const json_t *result, const struct settings *settings,
+                                const struct class_name *class) {
   const int64_t load_ms = settings->time_ns / NS_PER_MS + document_integer(result, "overtime_ms", 0);
-  json_t *stretched = stretched_schedule(schedule, load_ms, (double)settings->speed);
-  char *path = path_join(run, "schedule-speed-1.json");
+  const json_t *crashes = json_object_get(json_object_get(result, "crashes"), "nodes");
+  const bool is_crash =
+      class_is_panic(class->text) || text_begins(text_of(class->text), text_of(usual_classes[CHECK_CRASH]));
+  if (!is_crash || json_array_size(crashes) != 1)
+    return load_ms;
+  return MIN(load_ms, document_integer(json_array_get(crashes, 0), "at_ms", load_ms) + 1);
+}
+
+/* Returns the faults that begin before `load_ms`. If that is longer than `most_ms`, it returns only the last
+ * ones. */
+static json_t *last_faults(const json_t *schedule, int64_t load_ms, int64_t most_ms) {
+  const json_t *faults = json_object_get(schedule, "faults");
+  bool *keep = xcalloc(json_array_size(faults) + 1, sizeof *keep), has_any = false;
+  for (size_t i = json_array_size(faults); i-- > 0;) {
+    const int64_t at_ms = document_integer(json_array_get(faults, i), "at_ms", 0);
+    keep[i] = at_ms < load_ms && (at_ms >= load_ms - most_ms || !has_any);
+    has_any |= keep[i];
+  }
+  json_t *part = partial_schedule(
+      schedule, &(struct schedule_part){keep, 1, .first_ms = FIRST_FAULT_MS, .after_ms = AFTER_FAULTS_MS});
+  /* A crash without a fault may need all of the time before it. */
+  if (load_ms <= most_ms || !has_any)
+    schedule_set_load_ms(part, MAX(schedule_load_ms(part), MIN(load_ms, most_ms)));
+  free(keep);
+  return part;
+}
+
+/* Returns the path of the run's schedule for the true rate, or NULL. Sets the duration of its load. */
+static char *write_stretched(const struct search *search, const json_t *result,
+                             const struct class_name *class, struct settings *settings, struct error *error) {
+  const char *run = document_string(result, "run", "");
+  json_t *recorded = document_read_in(run, "schedule.json", error);
+  if (!recorded)
+    return NULL;
+  const int64_t allowed_ns = MAX(search_time_left_ns(search) + settings->search_ns / OVERRUN_PART,
+                                 system_scale_ns(settings->cluster.system, CONFIRMATION_MIN_NS));
+  json_t *schedule = last_faults(recorded, relevant_load_ms(result, settings, class),
+                                 allowed_ns / NS_PER_MS / settings->speed),
+         *stretched = stretched_schedule(schedule, schedule_load_ms(schedule), (double)settings->speed);
+  char *path = path_join(run, "schedule-confirmation.json");
+  /* An empty schedule would make the run vacuous. */
+  *settings =
+      settings_with_only(settings, json_array_size(json_object_get(stretched, "faults")) > 0 ? path : NULL);
   settings->time_ns = schedule_load_ms(stretched) * NS_PER_MS;
+  json_decref(recorded);
   if (document_write(path, stretched, error) != 0) {
     free(path);
     path = NULL;
@@ -111,18 +154,17 @@ static char *write_stretched(const json_t *result, struct settings *settings, st
   return path;
 }
 
-static void launch_confirmation(struct search *search, struct task *task, json_t *result) {
+static void launch_confirmation(struct search *search, struct task *task, json_t *result,
+                                const struct class_name *class) {
   struct error error = {0};
-  task->schedule = stops_count() == 0 ? write_stretched(result, &task->settings, &error) : NULL;
+  task->schedule =
+      stops_count() == 0 ? write_stretched(search, result, class, &task->settings, &error) : NULL;
   if (!task->schedule) {
     if (error.code != 0)
       fprintf(stderr, "assay run: warning: %s\n", error.message);
     search_note_problems(search, result, 0);
     return;
   }
-  /* An empty schedule would make the run vacuous. */
-  const bool had_faults = json_object_size(json_object_get(result, "faults")) > 0;
-  task->settings = settings_with_only(&task->settings, had_faults ? task->schedule : NULL);
   task->settings.speed = 1;
   task->fast_result = json_incref(result);
   task->conclude = conclude_confirmation;
@@ -152,7 +194,7 @@ bool search_replace_fast_run(struct search *search, struct task *task, json_t *r
           "  seed %" PRId64 " does not count, and its episode returns to the true rate: %s\n",
           task->settings.seed, shown(document_string(result, "sentence", "")));
   if (*class.text)
-    launch_confirmation(search, task, result);
+    launch_confirmation(search, task, result, &class);
   else if (!keeps)
     search_return_seed(search, task, result);
   return true;

@@ -15,7 +15,6 @@
 #define FAILURES_IN_ROW_MAX 5
 #define CONTROLS_MAX 2
 #define LAST_STOP_NS (500 * NS_PER_MS) /* Enough for a panic at SIGTERM */
-#define OVERRUN_PART 3                 /* Repeats may exceed the budget by this part of it. */
 
 /* ---- Seeds ---- */
 

@@ -10,7 +10,7 @@
 
 #define SLOW_FAILOVER_NS NS_PER_S
 #define WANTED_FAILOVER_NS (500 * NS_PER_MS) /* A busy machine delays a process for a part of that. */
-#define SPEED_UNMEASURED 8
+#define SPEED_UNMEASURED 12
 #define TRUE_ONE_IN 8 /* The true rate gets this part of the load, besides the episodes that need it. */
 
 struct speeds speeds_begin(const struct settings *settings) {

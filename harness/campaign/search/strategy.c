@@ -28,6 +28,7 @@
 #define RUNS_USUAL 40 /* With loads of this part of the budget, each episode gets a run. */
 #define FOLLOW_UP_CHANCE 0.4
 #define SLOW_RATE 100
+#define FAST_FAILOVERS_WEIGHT 3
 #define FAST_RATE 400                 /* Leaves processor time for the timeouts of fast time. */
 #define FAST_MIN_NS (200 * NS_PER_MS) /* A shorter fault would end before the clients have felt it. */
 #define PENALTY_DOUBLINGS_MAX 12
@@ -53,6 +54,13 @@ static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
                       strategy->jobs * strategy->settings->search_ns / runs);
 }
 
+/* A partition of the primary shows whether the other turns should run in fast time. */
+static bool begins_with_measurement(const struct strategy *strategy) {
+  const struct settings *settings = strategy->settings;
+  return strategy->speeds.limit > strategy->speeds.current && settings->cluster.system->reports_primary &&
+         settings->search_ns >= scaled_ns(strategy, LEARNING_MIN_MS);
+}
+
 void strategy_init(struct strategy *strategy, const struct settings *settings) {
   *strategy = (struct strategy){.settings = settings,
                                 .rotation = rotation_begin(settings),
@@ -62,9 +70,7 @@ void strategy_init(struct strategy *strategy, const struct settings *settings) {
   fault_pool_init(&strategy->pool, settings);
   turns_init(&strategy->turns, &strategy->pool,
              settings->seeds ? settings->first_seed : (uint64_t)settings->seed);
-  /* A partition shows how long a failover takes, and so whether the other turns should run in fast time. */
-  if (strategy->speeds.limit > strategy->speeds.current && settings->cluster.system->reports_primary &&
-      settings->search_ns >= scaled_ns(strategy, LEARNING_MIN_MS))
+  if (begins_with_measurement(strategy))
     turns_put_first(&strategy->turns, kinds_named("partition"));
   if (!pacing_has_fixed_load(settings))
     strategy->time_ns = usual_load_ns(strategy, RUNS_USUAL);
@@ -93,6 +99,11 @@ static bool is_first_run(const struct strategy *strategy, size_t episode) {
   const struct episode_state *state = &strategy->episodes[episode];
   return episodes[episode].faults && planned_ns(strategy, episode) + state->covered_ns == 0 &&
          !state->is_foreign;
+}
+
+/* Failovers are what fast time makes cheap, so such runs are longer, and count as if they were not. */
+static int64_t weight_of(const struct planned_run *run) {
+  return run->settings.speed > 1 && episodes[run->episode].goal ? FAST_FAILOVERS_WEIGHT : 1;
 }
 
 /* ---- Faults ---- */
@@ -246,7 +257,8 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
   struct settings asked = *strategy->settings;
   asked.speed = settings->speed;
   if (pool_kinds(&strategy->pool, &found.faults) & kinds_named("partition"))
-    settings->hold_isolated_ns = strategy->pacing.has_waited_in_vain ? 0 : settings_hold_isolated_ns(&asked);
+    settings->hold_isolated_ns =
+        strategy->pacing.has_waited_in_vain || run->is_measurement ? 0 : settings_hold_isolated_ns(&asked);
   /* The search as a whole must inject each kind, so only a turn waits for its faults. */
   struct flag_list *allowed = &settings->strict.allowed;
   if (run->turns == 0 && !episode->is_of_named && allowed->count < FLAG_LIST_MAX)
@@ -435,7 +447,7 @@ static bool repeat_rare_run(const struct strategy *strategy, int64_t seed, int64
   }
   run->name = "rare";
   run->turns = 0;
-  run->is_probe = false;
+  run->is_probe = run->is_measurement = false;
   run->settings.seed = seed;
   run->settings.synced_start |= strategy->has_power_finding;
   if (!pacing_has_fixed_load(&run->settings))
@@ -466,6 +478,9 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
        pool_select(&strategy->pool, "disk-power-loss-one,disk-power-loss-all", pool_is_usable).count > 0);
   rotation_choose(&strategy->rotation, run->episode, settings);
   const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
+  run->is_measurement = strategy->runs == 0 && (run->turns & kinds_named("partition")) &&
+                        begins_with_measurement(strategy) && speeds_suit_workload(settings) &&
+                        strategy->pacing.failover_ns == 0 && !settings->hold_isolated_ns;
   /* A run at the true rate that must wait for slow failovers would take most of a short search. */
   const bool may_be_slow =
       run->turns == 0 && !goal_needs_probe(&state->goal) && !is_first_run(strategy, run->episode);
@@ -476,13 +491,13 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
     vary(strategy, &random, run);
 
   /* Some bugs need a long fault or much data, whatever the situations say. */
-  const int64_t length = run->is_hurried ? 1 : episodes[run->episode].length ?: 1;
+  const int64_t length = run->is_hurried || run->is_measurement ? 1 : episodes[run->episode].length ?: 1;
   int64_t stretch = state->is_blind ? STRETCH_STEP : 1;
   while (state->spent_ns >= strategy->time_ns * length * stretch &&
          length * stretch * STRETCH_STEP <= STRETCH_MAX && random_chance(&random, 0.25))
     stretch *= STRETCH_STEP;
   const int64_t share_ns = settings->search_ns / RUNS_MIN;
-  int64_t wanted_ns = strategy->time_ns * length * stretch;
+  int64_t wanted_ns = strategy->time_ns * length * MAX(stretch, weight_of(run));
   if (run->has_crash_points && length > 1 && wanted_ns < scaled_ns(strategy, POINTS_MS))
     wanted_ns = scaled_ns(strategy, POINTS_MS);
   const int64_t least_ns =
@@ -562,15 +577,18 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   const int exit_code = verdict_result_exit_code(result);
   strategy->runs++;
   rotation_record(&strategy->rotation, run->episode, &run->settings, result, is_conclusive);
-  turns_record(&strategy->turns, &strategy->pool, run->turns, &run->settings, result);
+  /* A measurement that was too short for a failover is repeated, in fast time if that is possible. */
+  const unsigned repeated =
+      run->is_measurement && has_missed(result, "failover") ? kinds_named("partition") : 0;
+  turns_record(&strategy->turns, &strategy->pool, run->turns & ~repeated, &run->settings, result);
   rarities_record(&strategy->rarities, run, result);
   strategy->pacing.has_waited_in_vain |=
-      document_integer(json_object_get(result, "evidence"), "awaited_failover_ms", 0) > 0;
+      repeated == 0 && document_integer(json_object_get(result, "evidence"), "awaited_failover_ms", 0) > 0;
   speeds_record(&strategy->speeds, run->episode, &run->settings, result, is_conclusive);
   /* An episode that keeps being inconclusive loses its time: such loads count 2, 8, 32 … times. */
   state->inconclusive_in_row = is_conclusive ? 0 : state->inconclusive_in_row + 1;
   const int doublings = is_conclusive ? 0 : MIN(2 * state->inconclusive_in_row - 1, PENALTY_DOUBLINGS_MAX);
-  state->spent_ns += run->settings.time_ns << doublings;
+  state->spent_ns += run->settings.time_ns / weight_of(run) << doublings;
   const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
                         !has_missed(result, "disk-data");
   state->conclusive += is_conclusive;
@@ -588,7 +606,7 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
     strategy->has_given_up_named = pending == strategy->pending_named;
     strategy->pending_named = pending;
   }
-  if (!goal || run->settings.cluster.nodes == 1)
+  if (!goal || run->settings.cluster.nodes == 1 || repeated != 0)
     return;
   state->is_blind = !state->is_blind && !situations_find(json_object_get(result, "situations"), goal);
   pacing_record(&strategy->pacing, &strategy->episodes[episode_first_of_goal(run->episode)].goal, settings,

@@ -65,9 +65,10 @@ struct planned_run {
   size_t episode;
   const char *name;
   bool has_crash_points, is_probe;
-  unsigned turns;     /* The kinds whose turn it is */
-  bool is_hurried;    /* The time is too short for the usual length of its episode, and for trials. */
-  const char *rarity; /* The rare assertion for which it repeats another run, or NULL */
+  bool is_measurement; /* Its partitions only tell whether failovers are slow, and wait for none. */
+  unsigned turns;      /* The kinds whose turn it is */
+  bool is_hurried;     /* The time is too short for the usual length of its episode, and for trials. */
+  const char *rarity;  /* The rare assertion for which it repeats another run, or NULL */
   enum variation size, load;
   struct bytes faults, pace, follow_ups;
 };

@@ -471,3 +471,17 @@ Test(strategy, an_episode_that_keeps_being_inconclusive_loses_its_time) {
   }
   cr_expect(outages >= 2 && outages <= 4 && crashes > 4 * outages, "%d and %d", outages, crashes);
 }
+
+Test(strategy, a_first_partition_without_a_failover_is_repeated_and_then_held) {
+  struct planned_run run;
+  begin(1);
+  cr_assert(strategy_draw(&strategy, 1, HOUR_NS, &run) && run.is_measurement);
+  record(&run, json_pack("{s:s, s:{s:i, s:i}, s:[{s:s, s:b}]}", "verdict", "valid", "evidence",
+                         "awaited_failover_ms", 3000, "faults_on_leader", 1, "situations", "name", "failover",
+                         "reached", false));
+  cr_expect_eq(speeds_next_trial(&strategy.speeds, 0), 12);
+  cr_assert(strategy_draw(&strategy, 2, HOUR_NS, &run));
+  cr_expect_str_eq(run.name, "isolation");
+  cr_expect(run.settings.until_failover_ns > 0 && run.settings.hold_isolated_ns == 60 * NS_PER_S);
+  planned_run_free(&run);
+}
