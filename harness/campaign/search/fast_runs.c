@@ -61,13 +61,15 @@ bool search_try_speed(struct search *search) {
 
 /* ---- Confirmations ---- */
 
-/* Returns the first violation that awaits the true rate and that no finding covers, or a class without text.
+/* Returns the first violation that awaits the true rate and that no finding covers and no earlier replay has
+ * dismissed, or a class without text.
  */
 static struct class_name find_unconfirmed(const struct search *search, const json_t *result) {
   struct judgement judgement = result_judgement(result);
   struct class_name class = {0};
   FOR_EACH_ENTRY (entry, &judgement)
     if (!*class.text && entry->status == IS_UNDECIDED && entry->warning == warning_find(CODE_FAST_TIME) &&
+        !json_object_get(search->dismissed, entry->class.text) &&
         !findings_cover(&search->findings, &(struct finding_key){entry->class, kinds_of_result(result)}))
       class = entry->class;
   judgement_free(&judgement);
@@ -82,6 +84,7 @@ static void dismiss(struct search *search, const json_t *fast, const struct clas
       as_utf8(document_string(fast, "run", "")), as_utf8(class->text));
   fprintf(search->series.out, "  %s\n", shown(json_string_value(remark)));
   json_array_append_new(search->remarks, remark);
+  json_object_set_new_nocheck(search->dismissed, class->text, json_true());
   speeds_lower(&search->strategy.speeds, speed);
 }
 
@@ -112,17 +115,16 @@ static int64_t relevant_load_ms(const json_t *result, const struct settings *set
  * ones. */
 static json_t *last_faults(const json_t *schedule, int64_t load_ms, int64_t most_ms) {
   const json_t *faults = json_object_get(schedule, "faults");
-  bool *keep = xcalloc(json_array_size(faults) + 1, sizeof *keep), has_any = false;
+  bool *keep = xcalloc(json_array_size(faults) + 1, sizeof *keep);
+  int64_t first_ms = -1;
   for (size_t i = json_array_size(faults); i-- > 0;) {
     const int64_t at_ms = document_integer(json_array_get(faults, i), "at_ms", 0);
-    keep[i] = at_ms < load_ms && (at_ms >= load_ms - most_ms || !has_any);
-    has_any |= keep[i];
+    keep[i] = at_ms < load_ms && (at_ms >= load_ms - most_ms || first_ms < 0);
+    first_ms = keep[i] ? at_ms : first_ms;
   }
-  json_t *part = partial_schedule(
-      schedule, &(struct schedule_part){keep, 1, .first_ms = FIRST_FAULT_MS, .after_ms = AFTER_FAULTS_MS});
-  /* A crash without a fault may need all of the time before it. */
-  if (load_ms <= most_ms || !has_any)
-    schedule_set_load_ms(part, MAX(schedule_load_ms(part), MIN(load_ms, most_ms)));
+  json_t *part = partial_schedule(schedule, &(struct schedule_part){keep, 1, .first_ms = FIRST_FAULT_MS});
+  const int64_t omitted_ms = MAX(first_ms - FIRST_FAULT_MS, 0);
+  schedule_set_load_ms(part, MIN(load_ms - omitted_ms, most_ms + FIRST_FAULT_MS) + AFTER_FAULTS_MS);
   free(keep);
   return part;
 }

@@ -34,6 +34,7 @@ struct search {
   json_t *unavailable;       /* The members "faults_unavailable" of the runs, merged */
   json_t *tried_settings;    /* {"nodes": [3, 1], …} */
   json_t *failed_variations; /* [{"name", "sentence", "run", "command"}] */
+  json_t *dismissed;         /* Its keys are the classes of fast time that did not recur at the true rate. */
   json_t *tested;            /* See identity.h. */
   /* From other searches */
   json_t *remarks;        /* Sentences on the limits of their coverage */

@@ -112,6 +112,7 @@ void search_begin(struct search *search, const struct settings *settings) {
                             .spare_seeds = json_array(),
                             .tried_settings = json_object(),
                             .unavailable = json_object(),
+                            .dismissed = json_object(),
                             .failed_variations = json_array(),
                             .remarks = json_array()};
   series_begin(&search->series, settings, search_review, search);
@@ -123,7 +124,7 @@ void search_begin(struct search *search, const struct settings *settings) {
 void search_end(struct search *search) {
   json_t *const documents[] = {search->spare_seeds,       search->tried_settings, search->unavailable,
                                search->failed_variations, search->tested,         search->remarks,
-                               search->guiding_places,    search->merged_doubt};
+                               search->guiding_places,    search->merged_doubt,   search->dismissed};
   for (size_t i = 0; i < ARRAY_SIZE(documents); i++)
     json_decref(documents[i]);
   series_end(&search->series);
