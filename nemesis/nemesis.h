@@ -136,9 +136,8 @@ const char *cluster_lacks_clock_tracer(const struct cluster *cluster);
 /* A cluster with a `speed` has this file in its directory, from which client programs read its time. */
 #define CLIENT_CLOCK_FILE "client-clock"
 
-/* Gives that time to all programs that the caller starts from now on. The caller keeps the true time. It
- * closes
- * `*clock` also after an error. `directory` must be absolute. */
+/* Gives that time to all programs that the caller starts from now on. The caller keeps the true time, and
+ * must close `*clock` even after an error. */
 struct client_clock;
 int client_clock_open(const char *directory, const struct system_description *system,
                       struct client_clock **clock, struct error *error);

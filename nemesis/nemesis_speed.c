@@ -31,8 +31,7 @@ static bool survives_pauses(const struct system_description *system) {
   return false;
 }
 
-/* To the nodes, fast time is a slow machine. Returns why that may let a correct system return wrong data, or
- * NULL. */
+/* Returns why fast time may let a correct system return wrong data, or NULL. */
 static const char *find_doubt(const struct cluster *cluster) {
   if (cluster_lacks_clock_tracer(cluster))
     return "a client may keep the true time without the clock tracer";

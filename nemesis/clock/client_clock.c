@@ -32,7 +32,7 @@ static int follow_children(struct client_clock *clock, const char *page, struct 
 int client_clock_open(const char *directory, const struct system_description *system,
                       struct client_clock **opened, struct error *error) {
   struct client_clock *clock = *opened = xcalloc(1, sizeof *clock);
-  char *page = path_join(directory, CLIENT_CLOCK_FILE);
+  char *absolute = path_absolute(directory), *page = path_join(absolute, CLIENT_CLOCK_FILE);
   /* The tracer must not load the shim itself, so it starts before the environment changes. */
   int status = system->clock == SYSTEM_CLOCK_TRACER
                    ? 0
@@ -41,6 +41,7 @@ int client_clock_open(const char *directory, const struct system_description *sy
     status = follow_children(clock, page, error);
   if (status == 0 && clock->shim.path)
     preload_shim(clock, page);
+  free(absolute);
   free(page);
   return status;
 }

@@ -24,8 +24,7 @@ void clock_tracer_stop(struct clock_tracer *tracer); /* Accepts a tracer that is
 /* Makes the tracer follow the calling process and its descendants. A process keeps the true time until its
  * next exec. Call it in one process at a time. Returns false with errno set. */
 bool clock_tracer_join(const struct clock_tracer *tracer);
-/* Like clock_tracer_stop(), for a caller that has joined and must survive. It must not have called exec
- * since. */
+/* Like clock_tracer_stop(), for a caller that has joined, has not called exec since, and must survive. */
 void clock_tracer_leave(struct clock_tracer *tracer);
 
 /* Call it just before a setting that may slow the clock down. Returns ERR_IO if the tracer does not answer.

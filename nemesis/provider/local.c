@@ -15,8 +15,7 @@
 
 /* How long to wait for a newly started program to load the shim. */
 #define SHIM_TIMEOUT_NS (2 * NS_PER_S)
-/* Fast time ends this long after the decision. A node that read its page too late would see its clock go
- * back. */
+/* Fast time ends this long after the decision. A page that changed later would set its clock back. */
 #define SLOWING_LEAD_NS (100 * NS_PER_MS)
 
 struct local {
@@ -67,6 +66,14 @@ static void begin_fast_time(struct cluster *cluster, struct local *local) {
   free(path);
 }
 
+static void close_client_clock(const struct cluster *cluster, struct local *local) {
+  char *path = path_join(cluster->directory, CLIENT_CLOCK_FILE);
+  if (local->client_clock)
+    unlink(path);
+  clock_page_close(local->client_clock);
+  free(path);
+}
+
 void local_prepare(struct cluster *cluster, const struct cluster_options *options) {
   struct local *local = xcalloc(1, sizeof *local);
   cluster->local = local;
@@ -97,7 +104,7 @@ void local_release(struct cluster *cluster) {
     clock_tracer_stop(&local->tracers[i]);
     clock_page_close(local->clocks[i]);
   }
-  clock_page_close(local->client_clock);
+  close_client_clock(cluster, local);
   local_disks_free(local->disks);
   clock_shim_close(&local->clock_shim);
   free(local);

@@ -61,9 +61,8 @@ bool search_try_speed(struct search *search) {
 
 /* ---- Confirmations ---- */
 
-/* Returns the first violation that awaits the true rate and that no finding covers and no earlier replay has
- * dismissed, or a class without text.
- */
+/* Returns the class of the first violation that awaits the true rate, unless a finding covers it or an earlier
+ * replay has dismissed it. The text is empty if there is none. */
 static struct class_name find_unconfirmed(const struct search *search, const json_t *result) {
   struct judgement judgement = result_judgement(result);
   struct class_name class = {0};
@@ -111,8 +110,7 @@ static int64_t relevant_load_ms(const json_t *result, const struct settings *set
   return MIN(load_ms, document_integer(json_array_get(crashes, 0), "at_ms", load_ms) + 1);
 }
 
-/* Returns the faults that begin before `load_ms`. If that is longer than `most_ms`, it returns only the last
- * ones. */
+/* Returns the faults that begin before `load_ms`, but only those of the last `most_ms`, and at least one. */
 static json_t *last_faults(const json_t *schedule, int64_t load_ms, int64_t most_ms) {
   const json_t *faults = json_object_get(schedule, "faults");
   bool *keep = xcalloc(json_array_size(faults) + 1, sizeof *keep);
@@ -188,8 +186,7 @@ bool search_replace_fast_run(struct search *search, struct task *task, json_t *r
     return false;
   const bool keeps = result_is_invalid(result) && search_add_violations(search, result, 0, task->episode);
   const struct class_name class = find_unconfirmed(search, result);
-  /* The episode's other runs would each need a confirmation, or would hide a rare bug among those of the
-   * speed. */
+  /* In fast time, a rare bug of this episode could not be told from the effects of the speed. */
   own->stays_true |= has_doubt;
   own->suspected = has_doubt ? 0 : task->settings.speed;
   fprintf(search->series.out,

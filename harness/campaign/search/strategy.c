@@ -388,8 +388,7 @@ static void vary(const struct strategy *strategy, struct random *random, struct 
   enum variation load = is_first ? VARIATION_NONE : loads[random_below(random, ARRAY_SIZE(loads))];
   if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
     *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
-  /* Fast time is a heavy load and a short timeout in itself. Both still get their trials, at the true rate.
-   */
+  /* Fast time is a heavy load and a short timeout in itself. Both still get their trials. */
   if (run->settings.speed > 1 && !strategy->speeds.is_given && variation_needs_trial(load) &&
       strategy->variations[load] != VARIATION_UNTRIED)
     load = VARIATION_NONE;

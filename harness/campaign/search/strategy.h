@@ -48,7 +48,7 @@ struct strategy {
     VARIATION_FAILS
   } variations[VARIATIONS];
   int64_t runs;
-  int64_t jobs;            /* The number of runs that have overlapped so far, or that may */
+  int64_t jobs;            /* The highest number of simultaneous runs that was allowed */
   size_t pending_named;    /* The size of pool_pending_named() before the last run of those faults */
   bool has_given_up_named; /* Such a run has not made it smaller. */
   int64_t time_ns;         /* The duration of a load that is not stretched */

@@ -46,6 +46,9 @@ static void note_undecided(struct search *search, const json_t *result, unsigned
     if (document_lists(json_object_get(result, UNCONFIRMED), entry->class.text))
       bytes_append_format(&search->undecided, "%s Replay that run, or lower --jobs.",
                           entry->text + strlen("Unknown: "));
+    else if (entry->warning == warning_find(CODE_FAST_TIME))
+      bytes_append_format(&search->undecided, "no run at the true rate has decided the %s in %s.",
+                          entry->class.text, document_string(result, "run", ""));
     else if (entry->warning == warning_find("unseen-sync") ||
              entry->warning == warning_find("unsupported-call"))
       bytes_append_format(&search->undecided, "a limit of this machine (%s) may explain the %s in %s.",

@@ -26,8 +26,7 @@ struct digests *digests_compare(uv_loop_t *loop, const struct system_description
                                 void (*done)(void *context, const struct digests_report *report),
                                 void *context);
 
-/* Keeps the comparison from ending with a difference in the near future. It cannot revive one that has given
- * up. */
+/* Gives replicas that differ more time, unless the comparison has already given up. */
 void digests_extend(struct digests *digests);
 
 /* Ends the comparison without calling `done`. The memory is freed on a later loop iteration. `digests` may be

@@ -41,8 +41,7 @@ void runner_rejoin_crowd(struct runner *runner) {
   runner->crowd.is_waiting = false;
 }
 
-/* Divergence is often too rare to recur in a repeat. The reference master compares at one index, and needs no
- * time. */
+/* Divergence is often too rare to recur in a repeat. The reference master compares at one index. */
 void runner_watch_comparison(struct runner *runner) {
   const struct system_description *system = runner->plan->settings->cluster.system;
   struct runner_crowd *crowd = &runner->crowd;

@@ -52,6 +52,21 @@ printf 'external yes\nclient true\nmodel register\n' >db/system
 given '' 64 'share the system that already runs' "${series[@]}"
 describe
 
+# ---- Fast time ----
+speeds() { jq -c .settings.speed $summary; }
+alone=(--for 1h --seeds 1..12 --jobs 1)
+PEERS=0 given '.:slow' 0 'trial of fast time' "${alone[@]}"
+is "$(speeds)" '[1,16]'
+PEERS=0 given '.:slow speed_16:failed' 0 'continuing at a lower speed' "${alone[@]}"
+is "$(speeds)" '[1,8]'
+PEERS=0 given '.:slow speed:lost' 0 'continuing at the true rate' "${alone[@]}"
+is "$(speeds)" '[1]'
+PEERS=0 given '.:slow kill-all.*speed_16:failed' 0 'does not count' "${alone[@]}"
+is "$(speeds) $(jq .inconclusive $summary)" '[1,8,16] 0'
+PEERS=0 given '.:slow kill-all.*speed:withdrawn' 0 'signal 6.* did not recur at the true rate' "${alone[@]}"
+PEERS=0 given '.:slow kill-all.*speed:withdrawn schedule.*kill-all:abort' 1 'New finding.*signal 6' "${alone[@]}"
+PEERS=0 given '.:slow kill-all.*speed:withdrawn schedule:failed' 2 'no run at the true rate has decided' "${alone[@]}"
+
 # ---- Overload ----
 overload() { # ARGUMENTS…
   given 'crowded:dead' 0 '^Note in .*repeated alone.*\[overload' "$@"
@@ -64,6 +79,8 @@ overload() { # ARGUMENTS…
   given 'seed_2_.*crowded:alarm' 2 'log error: ALARM.* did not recur alone' "$@"
   given 'seed_2_.*crowded:late' 1 'deadline exceeded' "$@"
   given 'seed_2_.*crowded:lost .:weak' 2 'lost data.* did not recur alone' "$@"
+  given 'seed_2_.*crowded:diverged' 2 'diverged replicas.* did not recur alone' "$@"
+  given 'seed_2_.*crowded:diverged seed_2_:compared' 1 'diverged replicas' "$@"
   given 'seed_2_.*crowded:panic' 1 'bad index' "$@"
   given 'seed_2_.*crowded:lost seed_2_.*crowded:dead' 1 'lost data' "$@"
 }

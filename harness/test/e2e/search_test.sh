@@ -61,7 +61,7 @@ summary=store/search-my-db.json once=(--seeds 1 --allow missed-faults)
 
 given() { # BUGS CODE TEXT ARGUMENTS…
   rm -rf store
-  BUGS=$1 expect "$2" "$3" bin/search run --system './my db' --for 1h --seeds 1..14 --junit junit.xml "${@:4}"
+  BUGS=$1 expect "$2" "$3" bin/search run --system './my db' --for 1h --seeds 1..14 --jobs 1 --junit junit.xml "${@:4}"
   if grep -qE '<(failure|error)' junit.xml; then [ "$2" -ne 0 ]; else [ "$2" -eq 0 ]; fi || fail "JUnit disagrees for: $*"
 }
 findings() { expect 0 "^$1\$" jq -r '[.findings[] | "\(if .known then "known" else "new" end) \(.class) \(.faults | join("+"))"] | join("; ")' $summary; }
@@ -102,7 +102,7 @@ given '' 0 '^Known finding, in 0 runs: lost data .kill' "${once[@]}"
 given 'stop-one:lost' 1 '^New finding.*lost data .stop'
 
 # One new finding fits a screen of 24 by 80, even beside known ones. JUnit and --verbose keep the rest.
-brief=$(BUGS='.:locks stop-one:lost' bin/search run --system './my db' --for 1h --seeds 1..14 --junit junit.xml |
+brief=$(BUGS='.:locks stop-one:lost' bin/search run --system './my db' --for 1h --seeds 1..14 --jobs 1 --junit junit.xml |
   sed -n '/^situation\|finding, in /,$p')
 [ "$(fold -w 80 <<<"$brief" | wc -l)" -lt 24 ] || fail "the summary is too long: $brief"
 expect 0 '^  under    stop-one$' echo "$brief"

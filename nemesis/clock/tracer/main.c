@@ -199,8 +199,7 @@ static int admit(pid_t pid) {
   return 0;
 }
 
-/* The tracer ends once this process has left. Its end would kill it through any thread that is still traced.
- */
+/* The tracer ends once this process has left. An earlier end would kill that process. */
 static pid_t leaving_process;
 
 static bool has_left(pid_t process) {

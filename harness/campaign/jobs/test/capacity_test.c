@@ -29,3 +29,16 @@ Test(capacity, settles_at_what_the_scarcest_resource_allows) {
     cr_assert_geq(runs, fitting - 1, "round %d", round);
   }
 }
+
+Test(capacity, two_idle_cores_take_two_runs_that_need_most_of_one) {
+  struct usage usage = {.runs = 1,
+                        .cores = 2,
+                        .busy = 0.9,
+                        .quota = INFINITY,
+                        .cores_per_run = 0.9,
+                        .memory = 8e9,
+                        .memory_per_run = 1e9};
+  cr_expect_eq(capacity_of(&usage), 2);
+  usage.busy += 1; /* Another program */
+  cr_expect_eq(capacity_of(&usage), 1);
+}

@@ -26,7 +26,7 @@ result = {"verdict": "valid", "sentence": "Fine.", "ok": 9, "run": run, "seed": 
 violations = {
     "lost": ("final-read", "lost data"), "dead": ("liveness", "no recovery"), "alarm": ("log", "log error: ALARM"),
     "panic": ("crash", "panic after restart: bad index"), "late": ("crash", "panic after restart: deadline exceeded"),
-    "exit": ("crash", "crash: exit status 1"), "abort": ("crash", "crash: signal 6 (Aborted)")}
+    "diverged": ("replicas", "diverged replicas"), "exit": ("crash", "crash: exit status 1"), "abort": ("crash", "crash: signal 6 (Aborted)")}
 
 
 def log(event):
@@ -85,6 +85,14 @@ for name in [name for pattern, name in bugs if re.search(pattern, text)]:
         result["findings"].append({"check": "crash", "status": "undecided", "class": "crash: signal 6"})
     elif name == "waited":
         result["recovery_crowded"] = False
+    elif name == "compared":
+        result["compared_alone"] = True
+    elif name == "slow":
+        result["evidence"] = {"longest_failover_ms": 8000 // int(flags.get("--speed", 1))}
+    elif name == "withdrawn":
+        result["findings"].append({"check": "crash", "status": "undecided", "class": violations["abort"][1], "code": "fast-time",
+                                   "text": "Unknown"})
+        result |= {"verdict": "unknown", "speed": int(flags["--speed"])}
     elif name == "weak":
         result["consistency"] = "eventual"
 if any(name.startswith("crash-point") for name in faults):

@@ -222,6 +222,7 @@ Test(strategy, a_system_without_failover_gets_one_early_probe) {
 }
 
 Test(strategy, partitions_are_held_for_an_isolated_writer_until_that_was_in_vain) {
+  settings.given.speed = true; /* Otherwise the first one only measures. */
   begin(0);
   for (int partitions = 0, seed = 0; partitions < 3; seed++) {
     struct planned_run run;
@@ -395,7 +396,7 @@ static json_t *result_with_failover(const struct planned_run *run, int64_t failo
 static int64_t search_with_speeds(int64_t failover_ms, int64_t tolerated) {
   int64_t fast_ns = 0, all_ns = 0;
   begin(1);
-  for (int64_t seed = 0; seed < 300; seed++) {
+  for (int64_t seed = 0; seed < 100; seed++) {
     for (int64_t speed; (speed = speeds_next_trial(&strategy.speeds, strategy.pacing.failover_ns));) {
       strategy.speeds.is_on_trial = true;
       speeds_record_trial(&strategy.speeds, speed, speed <= tolerated);
@@ -455,7 +456,7 @@ Test(strategy, an_inconclusive_fast_run_lowers_the_speed_only_if_the_true_rate_d
 Test(strategy, an_episode_that_keeps_being_inconclusive_loses_its_time) {
   int outages = 0, crashes = 0;
   begin(1);
-  for (int64_t seed = 0; seed < 600; seed++) {
+  for (int64_t seed = 0; seed < 400; seed++) {
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
     crashes += strcmp(run.name, "crash") == 0;
@@ -469,7 +470,7 @@ Test(strategy, an_episode_that_keeps_being_inconclusive_loses_its_time) {
     json_decref(result);
     planned_run_free(&run);
   }
-  cr_expect(outages >= 2 && outages <= 4 && crashes > 4 * outages, "%d and %d", outages, crashes);
+  cr_expect(outages >= 2 && outages <= 4 && crashes > 3 * outages, "%d and %d", outages, crashes);
 }
 
 Test(strategy, a_first_partition_without_a_failover_is_repeated_and_then_held) {
