@@ -104,7 +104,8 @@ struct cluster_options {
       needs;
   /* If it is above 1, all clocks run that many times as fast until the last heal. Only for local nodes. */
   int64_t speed;
-  size_t nodes; /* Number of nodes, from 1 to CLUSTER_NODES_MAX. */
+  int64_t lead_ns; /* With such a speed, the clocks begin this far ahead. */
+  size_t nodes;    /* Number of nodes, from 1 to CLUSTER_NODES_MAX. */
   /* The system to run; NULL for the reference master. Must outlive the cluster. */
   const struct system_description *system;
   /* `variables` holds extra variables for the system's commands, as a NULL-terminated list of "NAME=value"

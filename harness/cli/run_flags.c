@@ -426,6 +426,7 @@ static void warn_of_unused_flags(const struct settings *s, struct settings *give
     const char *flags, *reason;
   } rules[] = {
       {is_running, " pcap link ", "Assay creates no network for a system that already runs"},
+      {s->speed == 1 && s->search_ns == 0, " lead ", "it needs --speed"},
       {!is_running && !s->cluster.system->reports_primary, " until-failover ",
        "the description lacks `questions primary`; use --fault-duration"},
       {is_running,

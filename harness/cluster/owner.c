@@ -227,6 +227,7 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
       .seed = options->nemesis.seed,
       .needs = fault_list_needs(options->nemesis.families, options->nemesis.seed) | scripted_needs,
       .speed = options->speed,
+      .lead_ns = options->lead_ns,
       .nodes = (size_t)settings->nodes,
       .system = settings->system,
       .variables = (const char *const *)variables.items,

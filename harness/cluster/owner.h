@@ -41,8 +41,8 @@ struct owner_options {
   const char *pcap;          /* file for a capture of the network traffic; NULL for none */
   const char *inject, *heal; /* the commands of the fault `command`; NULL for none */
   uint64_t cluster_id;
-  int64_t speed;        /* as in struct cluster_options */
-  int64_t last_stop_ns; /* how long the nodes may take to exit at the end; 0 for the description's `stop` */
+  int64_t speed, lead_ns; /* as in struct cluster_options */
+  int64_t last_stop_ns;   /* how long the nodes may take to exit at the end; 0 for the description's `stop` */
   const struct flag_list *mount_roots; /* mount roots of the workers; NULL if none */
   bool node_workers;   /* run a worker on each node; the "cluster" event has its address as "worker" */
   bool poison;         /* reference masters overwrite the memory that they free, unless MALLOC_CONF is set */

@@ -126,10 +126,12 @@ struct cluster_settings {
 #define SPEED_MAX 64
 #define SPEED_FLAG(speed, help) FLAG("speed", FLAG_INT, speed, "N", help, 1, SPEED_MAX)
 
-#define RUN_TIME_FLAGS(speed, last_stop_ns)                                                                  \
+#define RUN_TIME_FLAGS(speed, lead_ns, last_stop_ns)                                                         \
   SPEED_FLAG(                                                                                                \
       speed,                                                                                                 \
       "run all clocks of the system N times as fast until the last heal (default 1; a search learns it)"),   \
+      FLAG("lead", FLAG_DURATION, lead_ns, "TIME", "with --speed, start the clocks this far ahead", 0,       \
+           86400e9),                                                                                         \
       FLAG("last-stop", FLAG_DURATION, last_stop_ns, "TIME",                                                 \
            "time for the nodes to exit at the end of the run (default: the description's stop)", 1e6, 600e9)
 

@@ -51,6 +51,7 @@ struct settings {
   int64_t until_failover_ns;                    /* 0 if not given */
   int64_t hold_isolated_ns;                     /* 0 if not given; see settings_hold_isolated_ns() */
   int64_t speed;        /* of the system's clocks until the last heal; 1 is true time */
+  int64_t lead_ns;      /* of those clocks at the start */
   int64_t last_stop_ns; /* 0 for the description's `stop` */
   int64_t seed;         /* -1 if not given */
   int64_t clients;      /* total number of logical clients in all processes */
@@ -148,7 +149,7 @@ const char *settings_recorded_workload(const struct settings *settings);
 
 /* settings_flags() fills `out` with the flags of `assay run`, which point into `settings`, and returns their
  * number. */
-#define SETTINGS_FLAGS_MAX 78
+#define SETTINGS_FLAGS_MAX 79
 size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_MAX]);
 
 /* Returns ERR_BAD_INPUT, with the reason, if the run cannot be judged in fast time. */

@@ -194,6 +194,12 @@ json_t *stretched_schedule(const json_t *schedule, int64_t load_ms, double facto
   return stretched;
 }
 
+int64_t schedule_start_ms(const json_t *schedule, const json_t *test) {
+  const int64_t load_ns = document_integer(json_object_get(schedule, "_recorded"), "load_began_ns", 0),
+                began_ns = document_integer(test, "began_monotonic_ns", 0);
+  return began_ns > 0 && load_ns > began_ns ? (load_ns - began_ns) / NS_PER_MS : 0;
+}
+
 int64_t schedule_load_ms(const json_t *schedule) {
   const int64_t load_ms = document_integer(schedule, "_load_ms", 0);
   return load_ms > 0 && load_ms <= INT32_MAX ? load_ms : 0;

@@ -29,6 +29,10 @@ json_t *partial_schedule(const json_t *schedule, const struct schedule_part *par
  * times that. */
 json_t *stretched_schedule(const json_t *schedule, int64_t load_ms, double factor);
 
+/* Returns how long the run with this test.json took to begin its load, or 0 if the schedule does not say. Its
+ * nodes aged faster in that time too, so a slower replay needs that much more load. */
+int64_t schedule_start_ms(const json_t *schedule, const json_t *test);
+
 /* A shrunk schedule notes the duration of the load with which it was measured. It is 0 for any other. */
 int64_t schedule_load_ms(const json_t *schedule);
 void schedule_set_load_ms(json_t *schedule, int64_t load_ms);

@@ -57,11 +57,12 @@ static void set_speed(const struct cluster *cluster, const struct clock_speed *s
   clock_page_set_speed(cluster->local->client_clock, speed);
 }
 
-static void begin_fast_time(struct cluster *cluster, struct local *local) {
+static void begin_fast_time(struct cluster *cluster, struct local *local, int64_t lead_ns) {
   char *path = path_join(cluster->directory, CLIENT_CLOCK_FILE);
   if (clock_page_open(path, &local->client_clock, &local->no_clock) == 0) {
     local->client_clock->port = CLOCK_NO_SERVER;
-    set_speed(cluster, &(struct clock_speed){time_monotonic_ns(), INT64_MAX, cluster->speed - 1});
+    const int64_t gain = cluster->speed - 1;
+    set_speed(cluster, &(struct clock_speed){time_monotonic_ns() - lead_ns / gain, INT64_MAX, gain});
   }
   free(path);
 }
@@ -85,7 +86,7 @@ void local_prepare(struct cluster *cluster, const struct cluster_options *option
               "the nodes were started without the clock shim: select a clock fault when starting "
               "the cluster");
   if (cluster->speed > 1 && local->no_clock.code == 0)
-    begin_fast_time(cluster, local);
+    begin_fast_time(cluster, local, options->lead_ns);
 }
 
 void local_isolate(struct cluster *cluster) {

@@ -125,8 +125,12 @@ static int change_speed(struct replayed *replayed, struct error *error) {
   if (speed == recorded)
     return 0;
   words_add(&replayed->flags, "--speed=%" PRId64, speed);
-  json_t *stretched = stretched_schedule(replayed->schedule, replayed_time_ns(replayed) / NS_PER_MS,
-                                         (double)recorded / (double)speed);
+  const int64_t start_ms = speed < recorded && replayed->is_recorded_schedule
+                               ? schedule_start_ms(replayed->schedule, replayed->parameters)
+                               : 0;
+  json_t *stretched =
+      stretched_schedule(replayed->schedule, replayed_time_ns(replayed) / NS_PER_MS + start_ms,
+                         (double)recorded / (double)speed);
   char name[64];
   snprintf(name, sizeof name, "schedule-speed-%" PRId64 ".json", speed);
   json_decref(replayed->schedule);

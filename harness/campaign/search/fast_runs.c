@@ -8,10 +8,8 @@
 #include "harness/common/stops.h"
 #include "harness/store/recorded_schedule.h"
 
-#define CONFIRMATION_MIN_NS (30 * NS_PER_S) /* A load of this length is allowed even after the budget. */
-#define FIRST_FAULT_MS 500                  /* These two are before the stretching. */
-#define AFTER_FAULTS_MS 300
-#define UNKNOWN_ONE_IN 50 /* A steady system leaves at most this part of the outcomes unknown. */
+#define AFTER_CRASH_MS 300 /* Before the stretching */
+#define UNKNOWN_ONE_IN 50  /* A steady system leaves at most this part of the outcomes unknown. */
 
 static bool has_code(const json_t *result, const char *code) {
   struct judgement judgement = result_judgement(result);
@@ -24,8 +22,13 @@ static bool has_code(const json_t *result, const char *code) {
 
 /* ---- Trials ---- */
 
-static bool serves_steadily(const json_t *result) {
-  return result_verdict(result) == RUN_VALID && document_integer(result, "elections", 0) == 0 &&
+/* The query `primary` keeps the true time, and a server may refuse it for that. */
+static bool serves_steadily(const struct settings *settings, const json_t *result) {
+  const bool lacks_leader =
+      settings->cluster.system->reports_primary &&
+      json_is_null(json_object_get(json_object_get(result, "evidence"), "faults_on_leader"));
+  return !lacks_leader && result_verdict(result) == RUN_VALID &&
+         document_integer(result, "elections", 0) == 0 &&
          UNKNOWN_ONE_IN * document_integer(result, "info", 0) <= document_integer(result, "ok", 0);
 }
 
@@ -34,7 +37,7 @@ static bool serves_steadily(const json_t *result) {
 static void conclude_trial(struct search *search, struct task *task, json_t *result) {
   struct speeds *speeds = &search->strategy.speeds;
   const bool is_futile = has_code(result, "true-clocks") || result_is_invalid(result);
-  speeds_record_trial(speeds, task->settings.speed, serves_steadily(result) && !is_futile);
+  speeds_record_trial(speeds, task->settings.speed, serves_steadily(&task->settings, result) && !is_futile);
   if (is_futile)
     speeds_lower(speeds, 1);
   if (speeds->current != task->settings.speed && stops_count() == 0)
@@ -61,8 +64,8 @@ bool search_try_speed(struct search *search) {
 
 /* ---- Confirmations ---- */
 
-/* Returns the class of the first violation that awaits the true rate, unless a finding covers it or an earlier
- * replay has dismissed it. The text is empty if there is none. */
+/* Returns the class of the first violation that awaits the true rate, unless a finding covers it or an
+ * earlier replay has dismissed it. The text is empty if there is none. */
 static struct class_name find_unconfirmed(const struct search *search, const json_t *result) {
   struct judgement judgement = result_judgement(result);
   struct class_name class = {0};
@@ -110,35 +113,27 @@ static int64_t relevant_load_ms(const json_t *result, const struct settings *set
   return MIN(load_ms, document_integer(json_array_get(crashes, 0), "at_ms", load_ms) + 1);
 }
 
-/* Returns the faults that begin before `load_ms`, but only those of the last `most_ms`, and at least one. */
-static json_t *last_faults(const json_t *schedule, int64_t load_ms, int64_t most_ms) {
-  const json_t *faults = json_object_get(schedule, "faults");
-  bool *keep = xcalloc(json_array_size(faults) + 1, sizeof *keep);
-  int64_t first_ms = -1;
-  for (size_t i = json_array_size(faults); i-- > 0;) {
-    const int64_t at_ms = document_integer(json_array_get(faults, i), "at_ms", 0);
-    keep[i] = at_ms < load_ms && (at_ms >= load_ms - most_ms || first_ms < 0);
-    first_ms = keep[i] ? at_ms : first_ms;
-  }
-  json_t *part = partial_schedule(schedule, &(struct schedule_part){keep, 1, .first_ms = FIRST_FAULT_MS});
-  const int64_t omitted_ms = MAX(first_ms - FIRST_FAULT_MS, 0);
-  schedule_set_load_ms(part, MIN(load_ms - omitted_ms, most_ms + FIRST_FAULT_MS) + AFTER_FAULTS_MS);
-  free(keep);
-  return part;
+/* Returns a copy of the schedule with the faults that begin before `load_ms`. */
+static json_t *earlier_faults(const json_t *recorded, int64_t load_ms) {
+  json_t *schedule = json_deep_copy(recorded), *faults = json_object_get(schedule, "faults");
+  for (size_t i = json_array_size(faults); i-- > 0;)
+    if (document_integer(json_array_get(faults, i), "at_ms", 0) >= load_ms)
+      json_array_remove(faults, i);
+  return schedule;
 }
 
 /* Returns the path of the run's schedule for the true rate, or NULL. Sets the duration of its load. */
-static char *write_stretched(const struct search *search, const json_t *result,
-                             const struct class_name *class, struct settings *settings, struct error *error) {
+static char *write_stretched(const json_t *result, const struct class_name *class, struct settings *settings,
+                             struct error *error) {
   const char *run = document_string(result, "run", "");
   json_t *recorded = document_read_in(run, "schedule.json", error);
   if (!recorded)
     return NULL;
-  const int64_t allowed_ns = MAX(search_time_left_ns(search) + settings->search_ns / OVERRUN_PART,
-                                 system_scale_ns(settings->cluster.system, CONFIRMATION_MIN_NS));
-  json_t *schedule = last_faults(recorded, relevant_load_ms(result, settings, class),
-                                 allowed_ns / NS_PER_MS / settings->speed),
-         *stretched = stretched_schedule(schedule, schedule_load_ms(schedule), (double)settings->speed);
+  const int64_t load_ms = relevant_load_ms(result, settings, class);
+  json_t *test = document_read_in(run, "test.json", NULL), *schedule = earlier_faults(recorded, load_ms),
+         *stretched = stretched_schedule(
+             schedule, load_ms + AFTER_CRASH_MS + schedule_start_ms(recorded, test), (double)settings->speed);
+  json_decref(test);
   char *path = path_join(run, "schedule-confirmation.json");
   /* An empty schedule would make the run vacuous. */
   *settings =
@@ -157,8 +152,7 @@ static char *write_stretched(const struct search *search, const json_t *result,
 static void launch_confirmation(struct search *search, struct task *task, json_t *result,
                                 const struct class_name *class) {
   struct error error = {0};
-  task->schedule =
-      stops_count() == 0 ? write_stretched(search, result, class, &task->settings, &error) : NULL;
+  task->schedule = stops_count() == 0 ? write_stretched(result, class, &task->settings, &error) : NULL;
   if (!task->schedule) {
     if (error.code != 0)
       fprintf(stderr, "assay run: warning: %s\n", error.message);

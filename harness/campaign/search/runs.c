@@ -14,6 +14,7 @@
 
 #define FAILURES_IN_ROW_MAX 5
 #define CONTROLS_MAX 2
+#define OVERRUN_PART 3                 /* Repeats may exceed the budget by this part of it. */
 #define LAST_STOP_NS (500 * NS_PER_MS) /* Enough for a panic at SIGTERM */
 
 /* ---- Seeds ---- */

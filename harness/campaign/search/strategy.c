@@ -29,6 +29,9 @@
 #define FOLLOW_UP_CHANCE 0.4
 #define SLOW_RATE 100
 #define FAST_FAILOVERS_WEIGHT 3
+/* The lead that a long run reaches. With it, a short trial shows whether the system compares its clock with
+ * true times. */
+#define TRIAL_LEAD_NS (600 * NS_PER_S)
 #define FAST_RATE 400                 /* Leaves processor time for the timeouts of fast time. */
 #define FAST_MIN_NS (200 * NS_PER_MS) /* A shorter fault would end before the clients have felt it. */
 #define PENALTY_DOUBLINGS_MAX 12
@@ -495,7 +498,8 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   while (state->spent_ns >= strategy->time_ns * length * stretch &&
          length * stretch * STRETCH_STEP <= STRETCH_MAX && random_chance(&random, 0.25))
     stretch *= STRETCH_STEP;
-  const int64_t share_ns = settings->search_ns / RUNS_MIN;
+  /* A replay at the true rate may have to follow, which should not take more than twice the budget. */
+  const int64_t share_ns = MIN(settings->search_ns / RUNS_MIN, 2 * settings->search_ns / settings->speed);
   int64_t wanted_ns = strategy->time_ns * length * MAX(stretch, weight_of(run));
   if (run->has_crash_points && length > 1 && wanted_ns < scaled_ns(strategy, POINTS_MS))
     wanted_ns = scaled_ns(strategy, POINTS_MS);
@@ -540,6 +544,7 @@ struct settings strategy_speed_trial(const struct strategy *strategy, int64_t sp
   for (size_t i = 0; i < strategy->rotation.count && !speeds_suit_workload(&settings); i++)
     rotation_apply(&strategy->rotation, i, &settings);
   settings.speed = speed;
+  settings.lead_ns = TRIAL_LEAD_NS;
   set_rate(&settings, FAST_RATE);
   return settings;
 }

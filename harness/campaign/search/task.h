@@ -4,8 +4,6 @@
 
 #include "harness/campaign/search/internal.h"
 
-#define OVERRUN_PART 3 /* Repeats and confirmations may exceed the budget by this part of it. */
-
 /* The context of a job. */
 struct task {
   void (*conclude)(struct search *search, struct task *task, json_t *result);

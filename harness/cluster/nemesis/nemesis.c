@@ -26,7 +26,7 @@ struct nemesis_settings {
   const char *inject, *heal;
   struct cluster_settings cluster;
   struct nemesis_options nemesis;
-  int64_t seed, cluster_id, speed, last_stop_ns;
+  int64_t seed, cluster_id, speed, lead_ns, last_stop_ns;
   struct flag_list paces;
   const char *directory, *pcap, *tls, *required, *workload;
   bool wait, node_workers, counts_traffic;
@@ -158,6 +158,7 @@ static int host_run(void *context) {
                                         .cluster_id = settings->cluster_id ? (uint64_t)settings->cluster_id
                                                                            : random_seed_from_system() >> 12,
                                         .speed = settings->speed,
+                                        .lead_ns = settings->lead_ns,
                                         .last_stop_ns = settings->last_stop_ns,
                                         .nemesis = nemesis,
                                         .required = settings->required,
@@ -252,7 +253,7 @@ int nemesis_command(int argc, char **argv) {
       SEQUEL_FLAGS(&s.nemesis.follow_ups, &s.nemesis.until_failover_ns),
       HOLD_ISOLATED_FLAG(&s.nemesis.hold_isolated_ns),
       PLACE_FLAGS(&s.nemesis.places, &s.nemesis.synced_start),
-      RUN_TIME_FLAGS(&s.speed, &s.last_stop_ns),
+      RUN_TIME_FLAGS(&s.speed, &s.lead_ns, &s.last_stop_ns),
       {"await-failover", FLAG_DURATION, &s.nemesis.failover_wait_ns, "TIME",
        "lengthen faults on the primary up to this time while they cause no failover (default: never)", 0,
        86400e9},

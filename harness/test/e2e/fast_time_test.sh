@@ -44,6 +44,12 @@ EXITS=when-slow expect 0 'had a violation .* that did not recur at the true rate
 EXITS=always expect 1 'confirmation at the true rate' run "${search[@]}" --for 20s
 is "$(jq .speed "$(jq -r '.findings[0].run' store/search-fast.json)/test.json")" 1
 
+# The replay must let the node reach the same age, part of which passed before the load.
+EXITS=when-old expect 1 'confirmation at the true rate' run --for 1s --speed 8 --time 2s --nemesis none
+
+expect 0 '' run "${calm[@]}" --lead 1h
+is "$(($(grep -m 1 -E '^[0-9]+$' store/latest/nodes/n1/log) - $(date +%s) > 3000))" 1
+
 # ---- A search learns the speed, and a finding recurs at it ----
 learn() { "$assay" run --system ./standby --workload register --nemesis partition-primary --clients 8 --for 1h --seeds 1..3 "$@"; }
 mkdir standby/known

@@ -1,7 +1,8 @@
 """A register server that grants read leases, and its client: store.py server | client. A write waits for the leases.
 
 CLIENT_CLOCK  the clock of the client's leases: monotonic, raw, or ticks, which Assay cannot change
-EXITS         after its first restart, the server aborts: `always`, or `when-slow` if its watchdog thinks that it has stalled
+EXITS         after its first restart, the server aborts: `always`, or `when-slow` if its watchdog thinks that it has stalled.
+              With `when-old`, it aborts once after 12 s instead.
 """
 
 import json
@@ -58,6 +59,7 @@ def seems_slow():
 
 
 def serve():
+    print(int(time.time()), flush=True)
     path, exits = os.environ["DATA"] + "/log", os.environ.get("EXITS")
     with open(path, "a+") as log, open(path + ".starts", "a") as starts:
         log.seek(0)
@@ -66,6 +68,8 @@ def serve():
         starts.write("x" * has_served)
     if has_served and (exits == "always" or (exits == "when-slow" and seems_slow())):
         os.abort()
+    if exits == "when-old" and not data:
+        threading.Timer(12, os.abort).start()
     time.sleep(LEASE)  # The leases of the last process
     socketserver.ThreadingTCPServer.allow_reuse_address = True
     socketserver.ThreadingTCPServer.request_queue_size = 64
