@@ -321,7 +321,7 @@ Test(clock, waits_are_not_early_when_fast_time_ends) {
   struct clock_watch watch = page_new();
   struct clock_speed speed = {time_monotonic_ns(), INT64_MAX, 3};
   clock_page_set_speed(watch.page, &speed);
-  start_waits(&watch, "1000", "all");
+  start_waits(&watch, "1000", "calls");
   speed.until_ns = time_monotonic_ns() + 50 * NS_PER_MS;
   clock_page_set_speed(watch.page, &speed);
   watch_free(&watch);
