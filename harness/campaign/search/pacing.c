@@ -64,8 +64,12 @@ void pacing_record(struct pacing *pacing, struct failover_goal *goal, const stru
                    const json_t *result, const char *situation, bool was_probe) {
   const json_t *row = situations_find(json_object_get(result, "situations"), situation),
                *evidence = json_object_get(result, "evidence");
-  const int64_t failover_ns =
-      document_integer(evidence, "longest_failover_ms", 0) * document_integer(result, "speed", 1) * NS_PER_MS;
+  /* A restart or a slow query is no faster in fast time, so such a measurement serves only as a first one. */
+  const int64_t speed = document_integer(result, "speed", 1),
+                measured_ms = speed > 1 && pacing->failover_ns > 0
+                                  ? 0
+                                  : document_integer(evidence, "longest_failover_ms", 0);
+  const int64_t failover_ns = measured_ms * speed * NS_PER_MS;
   const bool knows_leader = row || (json_is_integer(json_object_get(evidence, "faults_on_leader")) &&
                                     situations_find(json_object_get(result, "situations"), "failover"));
   const bool was_long = pacing->has_probed || settings->cluster.system->reports_primary;

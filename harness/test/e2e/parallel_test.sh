@@ -64,7 +64,7 @@ is "$(speeds)" '[1]'
 PEERS=0 given '.:slow kill-all.*speed_16:failed' 0 'does not count' "${alone[@]}"
 is "$(speeds) $(jq .inconclusive $summary)" '[1,8,16] 0'
 PEERS=0 given '.:slow kill-all.*speed:withdrawn' 0 'signal 6.* did not recur at the true rate' "${alone[@]}"
-PEERS=0 given '.:slow kill-all.*speed:withdrawn schedule.*kill-all:abort' 1 'New finding.*signal 6' "${alone[@]}"
+PEERS=0 given '.:slow kill-all.*speed:withdrawn schedule:abort' 1 'New finding.*signal 6' "${alone[@]}"
 PEERS=0 given '.:slow kill-all.*speed:withdrawn schedule:failed' 2 'no run at the true rate has decided' "${alone[@]}"
 
 # ---- Overload ----

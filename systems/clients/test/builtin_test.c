@@ -247,11 +247,11 @@ Test(builtin, the_digest_of_zookeeper_depends_on_its_data_alone) {
   const struct printed first = ask_zookeeper(ANSWERS, line);
   cr_expect(strstr(first.text, "of 2 znodes"), "%s", first.text);
   children[1] = "b", children[2] = "a";
-  cr_expect_str_eq(ask_zookeeper(ANSWERS, line).text, first.text);
+  cr_expect(strcmp(ask_zookeeper(ANSWERS, line).text, first.text) == 0);
   stored = "18";
-  cr_expect_str_neq(ask_zookeeper(ANSWERS, line).text, first.text);
+  cr_expect(strcmp(ask_zookeeper(ANSWERS, line).text, first.text) != 0);
   stored = "17", children[1] = "c";
-  cr_expect_str_neq(ask_zookeeper(ANSWERS, line).text, first.text);
+  cr_expect(strcmp(ask_zookeeper(ANSWERS, line).text, first.text) != 0);
   cr_expect(strstr(ask_zookeeper(HANGS_UP, line).text, "\"fail\""));
 }
 

@@ -26,7 +26,8 @@ result = {"verdict": "valid", "sentence": "Fine.", "ok": 9, "run": run, "seed": 
 violations = {
     "lost": ("final-read", "lost data"), "dead": ("liveness", "no recovery"), "alarm": ("log", "log error: ALARM"),
     "panic": ("crash", "panic after restart: bad index"), "late": ("crash", "panic after restart: deadline exceeded"),
-    "diverged": ("replicas", "diverged replicas"), "exit": ("crash", "crash: exit status 1"), "abort": ("crash", "crash: signal 6 (Aborted)")}
+    "diverged": ("replicas", "diverged replicas"),
+    "exit": ("crash", "crash: exit status 1"), "abort": ("crash", "crash: signal 6 (Aborted)")}
 
 
 def log(event):
