@@ -51,7 +51,7 @@ expect 0 '' run "${calm[@]}" --lead 1h
 is "$(($(grep -m 1 -E '^[0-9]+$' store/latest/nodes/n1/log) - $(date +%s) > 3000))" 1
 
 # ---- A search learns the speed, and a finding recurs at it ----
-learn() { "$assay" run --system ./standby --workload register --nemesis partition-primary --clients 8 --for 1h --seeds 1..3 "$@"; }
+learn() { "$assay" run --system ./standby --workload register --nemesis partition-primary --clients 8 --for 60s --seeds 1..3 "$@"; }
 mkdir standby/known
 echo '{"finding": 1, "class": "lost data", "faults": []}' >standby/known/lost.json
 echo '{"finding": 1, "class": "inconsistent responses", "faults": []}' >standby/known/history.json
