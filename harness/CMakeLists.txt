@@ -41,7 +41,8 @@ endfunction()
 # The folders are in the order of their layers (docs/internals/architecture.md).
 harness_sources(common crowd.c dispatch.c html.c program.c secure.c words.c)
 harness_sources(settings asked.c bugs_master.c cluster.c jobs.c mounts.c probe.c settings.c settings_command.c strict.c target.c vagrant.c)
-harness_sources(store excerpt.c find.c holds.c origin.c parts.c recorded_schedule.c recover.c result.c store.c system_copy.c whole.c)
+harness_sources(store excerpt.c find.c holds.c origin.c parts.c recorded_schedule.c recover.c result.c schedule_rounds.c
+  store.c system_copy.c whole.c)
 harness_sources(store/logs assertions.c ending.c errors.c excerpts.c message.c panics.c reading.c)
 harness_sources(store/privacy masking.c place.c private.c)
 harness_sources(store/timeline groups.c leaderships.c timeline.c)
@@ -54,7 +55,7 @@ harness_sources(judge/places coverage.c suspects.c)
 harness_sources(judge/situations admin.c asserted.c chosen.c faults.c load.c recorded.c rows.c situations.c traffic.c)
 harness_sources(judge/verdict assertions.c client_exits.c disk_limits.c crashes.c credentials.c effects.c fast_time.c files.c findings.c
   history.c images.c judgement.c locks.c members.c mounts.c reader.c remarks.c requested.c result.c strength.c upgrade.c verdict.c)
-harness_sources(report findings.c history_page.c log_section.c page.c report.c summary.c)
+harness_sources(report findings.c history_page.c log_section.c page.c report.c rounds.c summary.c)
 harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
 harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)
 harness_sources(report/serve catalogue.c download.c http_library.c layout.c lines_page.c list_page.c masked.c other_pages.c
@@ -70,6 +71,7 @@ harness_sources(run/runner children.c commands.c crowded.c events.c inspector.c 
 harness_sources(campaign rerun.c series.c)
 harness_sources(campaign/jobs capacity.c folder.c jobs.c overload.c)
 harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)
+harness_sources(campaign/search/rounds combinations.c coverage.c plans.c runs.c space.c)
 harness_sources(campaign/search control.c earlier.c episodes.c findings.c gaps.c identity.c kinds.c known.c merge.c pacing.c pool.c
   episode_faults.c fast_runs.c report.c rarities.c rotation.c runs.c search.c speeds.c strategy.c summary.c turns.c variations.c
   violations.c)

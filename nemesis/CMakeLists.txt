@@ -1,5 +1,5 @@
 add_library(assay-nemesis STATIC
-  nemesis.c nemesis_events.c nemesis_end.c nemesis_facts.c nemesis_logs.c nemesis_overtime.c nemesis_speed.c
+  nemesis.c nemesis_events.c nemesis_end.c nemesis_facts.c nemesis_logs.c nemesis_overtime.c nemesis_rounds.c nemesis_speed.c
   admin/job.c admin/member_commands.c admin/standing.c admin/upgrade.c
   places/paths.c places/table.c places/coverage.c inject/crash_point.c cluster/disks.c
   inject/fault_ops.c inject/partition.c inject/process.c inject/link.c inject/clock.c inject/snapshot.c inject/disk.c

@@ -336,6 +336,8 @@ void nemesis_wait_for_turn(struct nemesis *nemesis) {
     poll_ns = time_monotonic_ns() + LOG_POLL_NS;
   else if (poll_ns < time_monotonic_ns())
     poll_ns = time_monotonic_ns() + RECHECK_NS;
+  if (nemesis->rounds.is_playing && nemesis->rounds_due_ns < poll_ns)
+    poll_ns = nemesis->rounds_due_ns;
   const int64_t due_ns = schedule_when(&nemesis->schedule), when_ns = due_ns < poll_ns ? due_ns : poll_ns;
   if (when_ns == NEVER)
     return;
@@ -378,6 +380,7 @@ static void on_timer(uv_timer_t *timer) {
   schedule_plan_paces(&nemesis->schedule, now_ns);
   switch (schedule_turn(&nemesis->schedule, now_ns, &which)) {
   case TURN_NONE:
+    nemesis_play_rounds(nemesis);
     upgrade_turn(nemesis);
     break;
   case TURN_INSTALL:
@@ -394,8 +397,10 @@ static void on_timer(uv_timer_t *timer) {
     nemesis_heal_present(nemesis, which, &error);
     break;
   }
-  if (!nemesis->writer)
+  if (!nemesis->writer) {
+    nemesis_end_rounds(nemesis);
     schedule_end(&nemesis->schedule, time_monotonic_ns());
+  }
   nemesis_continue_overtime(nemesis);
   nemesis_wait_for_turn(nemesis);
 }
@@ -428,6 +433,8 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   if (options->schedule)
     status = nemesis_read_schedule(options->schedule, cluster_initial_size(cluster), &made->schedule.script,
                                    error);
+  if (status == 0 && options->rounds)
+    status = nemesis_prepare_rounds(made, options, error);
   if (status == 0)
     upgrade_prepare(made, options);
   if (status == 0 && options->places && cluster->places) {
@@ -438,7 +445,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
   }
   if (status == 0) {
     const struct facts facts = nemesis_facts(made);
-    const struct schedule_options drawn = {options->families,
+    const struct schedule_options drawn = {options->rounds ? "none" : options->families,
                                            options->paces,
                                            options->seed,
                                            options->interval_ns,
@@ -557,6 +564,7 @@ void nemesis_note_operations(struct nemesis *nemesis, uint64_t operations) {
 void nemesis_note_write(struct nemesis *nemesis, size_t node, int64_t invoked_ns) {
   assert(node < cluster_size(nemesis->cluster));
   schedule_note_write(&nemesis->schedule, node, invoked_ns, time_monotonic_ns());
+  round_player_note_write(&nemesis->rounds, node, invoked_ns);
   observe(nemesis);
 }
 
@@ -564,6 +572,8 @@ bool nemesis_is_watching(const struct nemesis *nemesis) {
   const struct schedule *schedule = &nemesis->schedule;
   if (!nemesis->started || nemesis->stopping)
     return false;
+  if (nemesis->rounds.is_playing && nemesis->rounds.current.round.of[ROUND_END] == END_ELECTED)
+    return true;
   for (size_t i = 0; i < schedule->script.count; i++)
     if (!schedule->script.entries[i].done && schedule->script.entries[i].on.set)
       return true;
@@ -673,6 +683,8 @@ void nemesis_start(struct nemesis *nemesis) {
   note_load(nemesis);
   nemesis_report_traffic(nemesis);
   schedule_begin(&nemesis->schedule, time_monotonic_ns());
+  if (nemesis->rounds.plan.count > 0)
+    round_player_begin(&nemesis->rounds, &nemesis->schedule, time_monotonic_ns());
   upgrade_begin(nemesis);
   observe(nemesis);
 }

@@ -327,7 +327,10 @@ struct nemesis_options {
   int64_t hold_isolated_ns;                    /* Likewise */
   const char *asked;      /* The names that must take effect; see nemesis_finish(). May be NULL. */
   const char *follow_ups; /* See fault_follow_ups_check(). May be NULL. */
-  int64_t load_ns;        /* The time over which an upgrade in `families` is spread */
+  /* A plan of rounds (schedule/rounds/round.h), or NULL. They replace the random faults, stay within
+   * `families`, and wait for their events for up to `duration_ns`. */
+  const char *rounds;
+  int64_t load_ns; /* The time over which an upgrade in `families` is spread */
   /* NULL-terminated list of strings such as "FAULTS=30s"; may be NULL. The faults that a string names are
    * taken out of the normal rotation and injected at that mean interval. */
   const char *const *paces;
@@ -346,10 +349,14 @@ struct nemesis_options {
 int nemesis_schedule_needs(const char *path, size_t nodes, unsigned *needs, struct error *error);
 
 /* Returns ERR_BAD_INPUT if the schedule cannot be read, or if the schedule, the fault list or a pace aims a
- * fault at a role that the system does not have or that does not suit the fault. Apart from their roles, the
- * fault list and the paces must already be valid. */
+ * fault at a role that the system does not have or that does not suit the fault, or if the rounds are
+ * malformed or go beyond the fault list. Apart from their roles, the fault list and the paces must already be
+ * valid. */
 int nemesis_check_roles(const struct system_description *system, size_t nodes,
                         const struct nemesis_options *options, struct error *error);
+
+/* Returns the roles of a cluster of this size, as in struct facts. */
+struct roles nemesis_roles_of(const struct system_description *system, size_t nodes);
 
 /* Returns true if the nodes of this system create entries in the machine's /tmp or /dev/shm. */
 bool nemesis_shares_temporary(const struct system_description *system);
@@ -410,6 +417,8 @@ struct nemesis;
  *   told      for a scripted fault: its entry number in the schedule, from 1
  *   optional  true if that entry is optional
  *   follow_up true if the fault follows another one, or an election
+ *   round     the number of its round, if it has one
+ *   bounce    true if its targets only restart at the change of round
  *
  * Schedule entries that are still pending when fault injection ends are reported as skipped.
  *
@@ -422,6 +431,9 @@ struct nemesis;
  * "started_ns" is the time of the node's last start.
  *
  * {"event": "unavailable", "faults": {FAULT: reason}} lists selected faults that cannot be injected.
+ *
+ * {"event": "round", "number": 1, "listed": 1, "round": "leader:kill", "began_ns": …, "snapshot_ms": …} ends
+ * a round; see struct played_round.
  *
  * {"event": "asked", "faults": [NAME]} lists the names in `asked` that can be injected.
  *

@@ -179,6 +179,7 @@ void nemesis_abandon_clocks(struct nemesis *nemesis) {
 void nemesis_stop(struct nemesis *nemesis,
                   void (*healed)(void *context, int status, const struct error *error), void *context) {
   assert(!nemesis->stopping);
+  nemesis_end_rounds(nemesis);
   report_missed(nemesis);
   nemesis_emit_places(nemesis);
   nemesis_emit_outside_volumes(nemesis);

@@ -71,6 +71,10 @@ json_t *nemesis_fault_json(const struct nemesis *nemesis, const struct nemesis_p
   else
     json_object_set_new(value, "targets", json_array());
   add_entry(nemesis, plan->number, value);
+  if (plan->round != 0)
+    json_object_set_new(value, "round", json_integer((json_int_t)plan->round));
+  if (plan->is_bounce)
+    json_object_set_new(value, "bounce", json_true());
   if (plan->followed)
     json_object_set_new(value, "follow_up", json_true());
   return value;

@@ -11,7 +11,7 @@
  */
 #define EARLIEST_RETURN_NS (400 * NS_PER_MS)
 
-static struct roles roles_of(const struct system_description *system, size_t nodes) {
+struct roles nemesis_roles_of(const struct system_description *system, size_t nodes) {
   struct roles roles = {0};
   for (; roles.count < system->role_count && system->roles[roles.count].name; roles.count++) {
     roles.names[roles.count] = system->roles[roles.count].name;
@@ -29,7 +29,7 @@ static struct facts fixed_facts(const struct cluster *cluster) {
                         .initial_members = cluster_initial_size(cluster),
                         .external = cluster->system->external,
                         .has_commands = cluster->inject.command != NULL,
-                        .roles = roles_of(cluster->system, cluster_initial_size(cluster))};
+                        .roles = nemesis_roles_of(cluster->system, cluster_initial_size(cluster))};
   for (int i = 0; i < CAPABILITIES; i++)
     facts.lacks[i] = cluster_lacks(cluster, (enum capability)i);
   return facts;
@@ -149,12 +149,16 @@ int nemesis_schedule_visit(const char *path, const struct cluster *cluster, sche
 
 int nemesis_check_roles(const struct system_description *system, size_t nodes,
                         const struct nemesis_options *options, struct error *error) {
-  struct facts facts = {.nodes = nodes, .roles = roles_of(system, nodes)};
+  struct facts facts = {.nodes = nodes, .roles = nemesis_roles_of(system, nodes)};
   struct script script = {0};
   int status = catalogue_check_roles(options->families, &facts, error);
   if (status == 0 && options->follow_ups)
     status = fault_follow_ups_check(options->follow_ups, error)
                  ?: catalogue_check_roles(options->follow_ups, &facts, error);
+  struct round_plan plan;
+  if (status == 0 && options->rounds)
+    status = round_plan_parse(options->rounds, &plan, error)
+                 ?: round_plan_check(&plan, options->families, &facts, error);
   for (size_t i = 0; status == 0 && options->paces && options->paces[i]; i++) {
     char *list = xstrdup(options->paces[i]);
     list[strcspn(list, "=")] = '\0';

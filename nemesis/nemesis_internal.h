@@ -9,12 +9,15 @@
 #include "nemesis/inject/servers.h"
 #include "nemesis/places/places.h"
 #include "nemesis/schedule/overtime.h"
+#include "nemesis/schedule/rounds/player.h"
 
 struct nemesis {
   uv_loop_t *loop;
   struct cluster *cluster;
   struct schedule schedule;
   struct overtime overtime;
+  struct round_player rounds; /* Its plan is empty without --rounds. */
+  int64_t rounds_due_ns;      /* While it plays, the time of its next turn */
   bool is_in_overtime;
   char overtime_reason[160]; /* The last one that was reported */
   bool has_counted_traffic;  /* Before the first fault */
@@ -110,6 +113,14 @@ bool upgrade_finish(struct nemesis *nemesis);
 void nemesis_prepare_overtime(struct nemesis *nemesis, const struct nemesis_options *options);
 /* Call this after each turn. It does nothing before nemesis_finish(). */
 void nemesis_continue_overtime(struct nemesis *nemesis);
+
+/* ---- nemesis_rounds.c ---- */
+
+int nemesis_prepare_rounds(struct nemesis *nemesis, const struct nemesis_options *options,
+                           struct error *error);
+/* These do nothing unless rounds are being played. Call the first at `rounds_due_ns`. */
+void nemesis_play_rounds(struct nemesis *nemesis);
+void nemesis_end_rounds(struct nemesis *nemesis);
 
 /* ---- nemesis_logs.c ---- */
 

@@ -43,6 +43,7 @@ void nemesis_finish(struct nemesis *nemesis) {
     nemesis_emit(nemesis, json_pack("{s:s}", "event", "finished"));
     return;
   }
+  nemesis_end_rounds(nemesis);
   nemesis->is_in_overtime = true;
   overtime_begin(&nemesis->overtime, &nemesis->schedule, time_monotonic_ns());
   nemesis_continue_overtime(nemesis);

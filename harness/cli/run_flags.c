@@ -17,6 +17,7 @@
 #include "harness/settings/target.h"
 #include "harness/settings/vagrant.h"
 #include "harness/store/store.h"
+#include "nemesis/schedule/rounds/round.h"
 #include "nemesis/schedule/schedule.h"
 
 #define MACHINES_REQUEST_TIMEOUT_NS (10 * NS_PER_S)
@@ -227,6 +228,32 @@ static int check_places(const struct settings *s, struct error *error) {
   return status;
 }
 
+/* Without a list of the faults that the system survives, the rounds get all that they use. */
+static int choose_faults_of_rounds(struct settings *s, struct error *error) {
+  static struct bytes faults;
+  struct round_plan plan;
+  if (s->cluster.system->external)
+    return error_set(error, ERR_BAD_INPUT, "--rounds needs nodes that Assay starts; use --inject and --heal");
+  if (s->search_ns > 0)
+    return error_set(error, ERR_BAD_INPUT,
+                     "a search plans its own rounds: leave out --rounds, or use --seeds instead of --for");
+  if (s->schedule || s->paces.count > 0 || s->follow_ups || s->inject || s->fault_interval_ns != 0 ||
+      s->until_failover_ns != 0)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--rounds decides when faults come: leave out --schedule, --inject, --follow-up, "
+                     "--fault-every, --fault-interval and --until-failover");
+  if (round_plan_parse(s->rounds, &plan, error) != 0)
+    return ERR_BAD_INPUT;
+  bytes_clear(&faults);
+  round_plan_append_faults(&plan, &faults);
+  if (strcmp((const char *)faults.data, "none") == 0)
+    return error_set(error, ERR_BAD_INPUT,
+                     "--rounds has no fault; take a node out or restart one, as in none:+kill");
+  if (!s->nemesis && !s->cluster.system->faults)
+    s->nemesis = (const char *)faults.data;
+  return 0;
+}
+
 /* Chooses the random faults if --nemesis was not given: none with --schedule, else --inject, else those in
  * the system's description, else the standard mix. Also multiplies the default interval and duration of
  * faults by the system's time scale. */
@@ -236,6 +263,8 @@ static int choose_faults(struct settings *s, struct error *error) {
     return ERR_BAD_INPUT;
   if (s->inject && !s->nemesis && !s->schedule)
     s->nemesis = "command";
+  if (s->rounds && choose_faults_of_rounds(s, error) != 0)
+    return ERR_BAD_INPUT;
   s->synced_start |= system->syncs_start;
   s->nemesis_given = s->nemesis != NULL;
   s->fault_duration_given = s->fault_duration_ns != 0;
@@ -246,7 +275,7 @@ static int choose_faults(struct settings *s, struct error *error) {
   else if (!s->nemesis)
     s->nemesis = "none";
   const int status = fault_list_check(s->nemesis, error);
-  if (status != 0 || settings_scaled_ns(NS_PER_S, system) == NS_PER_S ||
+  if (status != 0 || s->rounds || settings_scaled_ns(NS_PER_S, system) == NS_PER_S ||
       (system->external && !has_commands(s)))
     return status;
   struct tempo tempo = {0};
@@ -360,8 +389,11 @@ static int check(struct settings *s, struct error *error) {
     status = settings_check_speed(s, error);
   if (status == 0)
     status = settings_resolve_names(s, error);
-  const struct nemesis_options faults = {
-      .families = s->nemesis, .paces = s->paces.items, .follow_ups = s->follow_ups, .schedule = s->schedule};
+  const struct nemesis_options faults = {.families = s->nemesis,
+                                         .paces = s->paces.items,
+                                         .follow_ups = s->follow_ups,
+                                         .schedule = s->schedule,
+                                         .rounds = s->rounds};
   if (status == 0)
     status = nemesis_check_roles(s->cluster.system, (size_t)s->cluster.nodes, &faults, error)
                  ?: check_places(s, error);

@@ -216,7 +216,7 @@ int owner_prepare(uv_loop_t *loop, const struct owner_options *options, struct c
     return ERR_BAD_INPUT;
   if (options->faults)
     scripted_needs |= fault_list_needs(options->faults, options->nemesis.seed);
-  scripted_needs |= availability_pace_needs(&options->nemesis);
+  scripted_needs |= availability_pace_needs(&options->nemesis) | availability_round_needs(&options->nemesis);
   add_program_variables(settings, &variables, &old);
   if (options->poison && settings->system->ours && !getenv("MALLOC_CONF"))
     words_add(&variables, "MALLOC_CONF=junk:free");

@@ -123,7 +123,7 @@ const struct flag_group run_flag_groups[] = {
     {"the load",
      "time seed seeds clients client-processes rate workload leave-out operations-per-set request-timeout"},
     {"faults",
-     "nemesis schedule inject heal fault-interval fault-duration fault-every follow-up until-failover hold-isolated speed lead last-stop"},
+     "nemesis schedule rounds inject heal fault-interval fault-duration fault-every follow-up until-failover hold-isolated speed lead last-stop"},
     {"the verdict",
      "consistency settle final live-within crashes floor require strict allow availability availability-response availability-transfer "
      "availability-errors online stop-at-first time-budget memory-budget"},

@@ -16,8 +16,10 @@
 #include "harness/report/log_section.h"
 #include "harness/report/pack/pack_readme.h"
 #include "harness/report/page.h"
+#include "harness/report/rounds.h"
 #include "harness/report/summary.h"
 #include "harness/store/privacy/masking.h"
+#include "harness/store/recorded_schedule.h"
 #include "harness/store/store.h"
 #include "harness/store/timeline/timeline.h"
 
@@ -84,6 +86,12 @@ static void append_history(struct bytes *page, const struct material *material) 
                       .cycle = json_object_get(material->result, "cycle"),
                       .availability = json_object_get(material->result, "calm"),
                       .valid = valid});
+}
+
+static void append_rounds(struct bytes *page, const struct material *material) {
+  json_t *schedule = recorded_schedule(&material->timeline, document_integer(material->test, "nodes", 0), 0);
+  rounds_append_drawing(page, schedule);
+  json_decref(schedule);
 }
 
 /* Appends a table with a heading, unless it is empty. Takes ownership of `rows`. */
@@ -214,6 +222,7 @@ static void append_page(struct bytes *page, const struct material *material) {
   if (errors_first)
     append_errors(page, material);
   append_history(page, material);
+  append_rounds(page, material);
   const struct explanation_source source = input_of(material);
   logs_append(page, material->run, material->result, material->diagnosis, &source);
   if (has_counterexample)

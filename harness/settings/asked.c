@@ -86,8 +86,8 @@ char *asked_to_be_available(const struct settings *settings) {
   if (strict_allows(&settings->strict, "unavailable-faults"))
     return join(&names);
   /* A name on the command line is refused even if the system rules it out, because that is a mistake. */
-  struct words given =
-      words_of_lists((const char *const[]){settings->nemesis_given ? settings->nemesis : NULL, NULL});
+  const bool is_named = settings->nemesis_given && !settings->rounds;
+  struct words given = words_of_lists((const char *const[]){is_named ? settings->nemesis : NULL, NULL});
   for (size_t i = 0; i < given.count; i++) {
     given.items[i][strcspn(given.items[i], " ")] = '\0';
     add_name(settings, given.items[i], "", &names);
@@ -99,7 +99,8 @@ char *asked_to_be_available(const struct settings *settings) {
 
 char *asked_to_take_effect(const struct settings *settings) {
   struct words names = {0};
-  if (strict_allows(&settings->strict, "missed-faults"))
+  /* With rounds, the list only says what is allowed. The situation `rounds` asks for each of them. */
+  if (settings->rounds || strict_allows(&settings->strict, "missed-faults"))
     return join(&names);
   add_list(settings, settings->nemesis, &names);
   for (size_t i = 0; i < settings->paces.count; i++) {

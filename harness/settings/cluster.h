@@ -115,6 +115,12 @@ struct cluster_settings {
       "if a node acknowledges writes while it is cut off, hold that partition until a failover, for at most this long (default in a run: 60s, unless --fault-duration is given)", \
       1e6, 86400e9)
 
+#define ROUNDS_FLAG(rounds)                                                                                     \
+  FLAG(                                                                                                         \
+      "rounds", FLAG_STRING, rounds, "LIST",                                                                    \
+      "instead of random faults, repeat this sequence of majorities, as in ahead:partition,leader:pause:+kill", \
+      0, 0)
+
 #define PLACE_FLAGS(places, synced_start)                                                                    \
   FLAG(                                                                                                      \
       "places", FLAG_STRING, places, "FILE",                                                                 \

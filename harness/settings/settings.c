@@ -115,6 +115,7 @@ size_t settings_flags(struct settings *s, struct flag out[SETTINGS_FLAGS_MAX]) {
       PACE_FLAGS(&s->paces, &s->fault_interval_ns, &s->fault_duration_ns),
       SEQUEL_FLAGS(&s->follow_ups, &s->until_failover_ns),
       HOLD_ISOLATED_FLAG(&s->hold_isolated_ns),
+      ROUNDS_FLAG(&s->rounds),
       PLACE_FLAGS(&s->places, &s->synced_start),
       RUN_TIME_FLAGS(&s->speed, &s->lead_ns, &s->last_stop_ns),
       {"seed", FLAG_INT, &s->seed, "N", "seed for the workload and the faults (default: random)", 0,

@@ -47,6 +47,7 @@ struct settings {
   struct flag_list paces;                       /* values of --fault-every, such as "kill=20s" */
   int64_t fault_interval_ns, fault_duration_ns; /* 0 for the nemesis's defaults */
   bool fault_duration_given;                    /* --fault-duration was on the command line */
+  const char *rounds;                           /* value of --rounds; NULL if none */
   const char *follow_ups;                       /* value of --follow-up; NULL if none */
   int64_t until_failover_ns;                    /* 0 if not given */
   int64_t hold_isolated_ns;                     /* 0 if not given; see settings_hold_isolated_ns() */
@@ -149,7 +150,7 @@ const char *settings_recorded_workload(const struct settings *settings);
 
 /* settings_flags() fills `out` with the flags of `assay run`, which point into `settings`, and returns their
  * number. */
-#define SETTINGS_FLAGS_MAX 79
+#define SETTINGS_FLAGS_MAX 80
 size_t settings_flags(struct settings *settings, struct flag out[SETTINGS_FLAGS_MAX]);
 
 /* Returns ERR_BAD_INPUT, with the reason, if the run cannot be judged in fast time. */

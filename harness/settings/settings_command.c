@@ -54,7 +54,7 @@ struct settings settings_with_only(const struct settings *settings, const char *
   only.nemesis = "none";
   only.nemesis_given = true;
   only.schedule = schedule;
-  only.follow_ups = only.places = NULL;
+  only.rounds = only.follow_ups = only.places = NULL;
   only.until_failover_ns = only.hold_isolated_ns = 0;
   only.paces = (struct flag_list){0};
   return only;

@@ -1,9 +1,11 @@
 #include "harness/store/recorded_schedule.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "harness/common/document.h"
+#include "harness/store/schedule_rounds.h"
 #include "nemesis/schedule/crash/place.h"
 
 #define SLACK_MS 2000 /* A place or a line of a log does not come at the same time in a replay. */
@@ -59,6 +61,19 @@ static void set_log_trigger(json_t *entry, const json_t *trigger) {
     json_object_del(entry, of_nodes[i]);
 }
 
+/* The steps of a change of round must keep their order, so each has the time at which it began, and none
+ * waits for an election. */
+static void set_round(json_t *entry, const struct timeline *timeline, const struct timeline_fault *fault) {
+  const int64_t began_ns = document_integer(fault->event, "install_began_ns", fault->installed_ns);
+  const int64_t at_ms = (began_ns - timeline->load_began_ns) / NS_PER_MS;
+  make_timed(entry);
+  copy_member(entry, fault->event, "round");
+  copy_member(entry, fault->event, "bounce");
+  document_set(entry, "at_ms", at_ms);
+  if (fault->heal_began_ns != 0) /* The schedule takes a heal first if the times are equal. */
+    document_set(entry, "for_ms", (fault->heal_began_ns - timeline->load_began_ns) / NS_PER_MS - at_ms);
+}
+
 static json_t *entry_of(const struct timeline *timeline, const struct timeline_fault *fault) {
   const int64_t began_ns = document_integer(fault->event, "began_ns", fault->installed_ns);
   const int64_t held_ns = fault->skipped ? began_ns : fault->installed_ns;
@@ -83,6 +98,8 @@ static json_t *entry_of(const struct timeline *timeline, const struct timeline_f
   static const char *const members[] = {"targets", "grudge", "links", "numbers"};
   for (size_t i = 0; i < ARRAY_SIZE(members); i++)
     copy_member(entry, fault->event, members[i]);
+  if (json_object_get(fault->event, "round"))
+    set_round(entry, timeline, fault);
   if (strcmp(fault->family, CRASH_POINT) == 0)
     set_place(entry, fault);
   if (json_object_get(fault->event, "trigger"))
@@ -130,14 +147,30 @@ json_t *recorded_schedule(const struct timeline *timeline, int64_t nodes, int64_
                    (json_int_t)timeline->load_began_ns, "absent", absent(timeline), "faults", faults);
 }
 
+/* Moves an entry to its time without the omitted rounds. The duration of a crash point is only a limit. */
+static void close_gaps(json_t *fault, const struct schedule_rounds *rounds, const bool *keep) {
+  const int64_t at_ms = schedule_rounds_shorten(rounds, keep, document_integer(fault, "at_ms", 0)),
+                end_ms = schedule_rounds_shorten(rounds, keep, schedule_entry_end_ms(fault));
+  document_set(fault, "at_ms", at_ms);
+  if (json_object_get(fault, "for_ms") && !document_is(fault, "family", CRASH_POINT))
+    document_set(fault, "for_ms", MAX(end_ms - at_ms, 0));
+}
+
 /* Appends the kept faults so that the first starts at `first_ms`, and returns when the last is healed. */
 static int64_t append_kept(json_t *faults, const json_t *recorded, const bool *keep, int64_t first_ms) {
   const size_t before = json_array_size(faults);
+  struct schedule_rounds rounds = schedule_rounds_of(recorded);
   int64_t shift_ms = 0, last_ms = 0;
   for (size_t i = 0; i < json_array_size(recorded); i++) {
     if (!keep[i])
       continue;
     json_t *fault = json_deep_copy(json_array_get(recorded, i));
+    close_gaps(fault, &rounds, keep);
+    /* The repetitions of a round must not have the same number. */
+    if (json_object_get(fault, "round") && before > 0)
+      document_set(fault, "round",
+                   document_integer(fault, "round", 0) +
+                       document_integer(json_array_get(faults, before - 1), "round", 0));
     const int64_t at_ms = document_integer(fault, "at_ms", 0);
     if (json_array_size(faults) == before && (before > 0 || at_ms > first_ms))
       shift_ms = first_ms - at_ms;
@@ -149,6 +182,7 @@ static int64_t append_kept(json_t *faults, const json_t *recorded, const bool *k
     last_ms = end_ms > last_ms ? end_ms : last_ms;
     json_array_append_new(faults, fault);
   }
+  free(rounds.items);
   return last_ms;
 }
 

@@ -22,7 +22,8 @@ struct schedule_part {
 };
 
 /* Returns a schedule of some of the faults, with the duration of its load. They are timed by the clock only,
- * because the elections that an omitted fault caused will not happen. */
+ * because the elections that an omitted fault caused will not happen. A round that loses all its faults
+ * loses its time too. */
 json_t *partial_schedule(const json_t *schedule, const struct schedule_part *part);
 
 /* Returns a copy with all times multiplied by `factor`, for a run at another speed. Its load is `load_ms`

@@ -14,7 +14,7 @@ assay_test(harness-situations ../judge/situations/test/situations_test.c ../judg
   ${CMAKE_SOURCE_DIR}/workloads/test/file_system.c LINK harness-test assay-check-oracle)
 assay_test(harness-replay ../campaign/replay/test/class_test.c ../campaign/replay/test/recurrence_test.c ../campaign/replay/test/fault_search_test.c
   LINK harness-test)
-assay_test(harness-search ../campaign/search/test/findings_test.c ../campaign/search/test/strategy_test.c
+assay_test(harness-search ../campaign/search/test/findings_test.c ../campaign/search/test/strategy_test.c ../campaign/search/test/rounds_test.c
   ../campaign/jobs/test/capacity_test.c ../campaign/jobs/test/folder_test.c LINK harness-test)
 assay_test(harness-system-copy ../store/test/copy_test.c LINK harness-test)
 assay_test(harness-recovery ../run/runner/test/recovery_test.c ../run/runner/test/rejoin_test.c

@@ -50,6 +50,10 @@ struct node_places {
   /* The places of the last different calls, numbered from 1. The newest is first, and may be held. */
   uint16_t recent[RECENT_CALLS];
   int occurrence; /* That of the held call */
+  /* The number of ticks in which it has renamed or removed large files while it served, and the last of them
+   */
+  _Atomic uint32_t compactions;
+  uint32_t compacted_tick;
 };
 
 struct places {

@@ -177,8 +177,11 @@ void places_note_size(struct node_places *node, const char *call, int64_t size) 
   struct places *table = node->table;
   assert(call_has_verb(call, "rename") || call_has_verb(call, "remove"));
   places_lock(table);
-  if (size > SMALL_FILE_MAX && !node->is_recovering)
+  if (size > SMALL_FILE_MAX && !node->is_recovering) {
     for (struct place_row *row = table->rows; row < table->rows + table->count; row++)
       row->compacts |= !row->place.is_recovering && strcmp(row->place.call, call) == 0;
+    node->compactions += node->compacted_tick != table->tick;
+    node->compacted_tick = table->tick;
+  }
   places_unlock(table);
 }

@@ -13,6 +13,13 @@ static size_t number_at(const struct aim *aim, const char *name) {
   return at;
 }
 
+unsigned aim_targets(const struct aim *aim) {
+  unsigned nodes = 0;
+  for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
+    nodes |= (unsigned)aim->targets[i] << i;
+  return nodes;
+}
+
 void aim_set(struct aim *aim, const char *name, double value) {
   const size_t at = number_at(aim, name);
   assert(at < AIM_NUMBERS_MAX);

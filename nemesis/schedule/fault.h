@@ -112,7 +112,8 @@ struct facts {
   bool external;                   /* Assay did not start the nodes, so only FAULT_COMMAND is possible. */
   bool has_commands;               /* The user gave --inject and --heal. */
   struct roles roles;
-  const char *role; /* Name of the only role that the fault may target; NULL for any role. */
+  const char *role;      /* Name of the only role that the fault may target; NULL for any role. */
+  const size_t *renamed; /* The node that plays each one of recorded rounds; NULL if they are the same */
   int *stage; /* State that the fault keeps between its actions, initially 0. Set only during an action. */
 };
 
@@ -142,6 +143,9 @@ struct aim {
   struct crash_moment moment, first;
   int64_t wait_ns;
 };
+
+/* Returns the targets as a set, in which bit 0 is the first node. */
+unsigned aim_targets(const struct aim *aim);
 
 /* Adds or replaces a parameter. `name` is not copied and must outlive the aim. */
 void aim_set(struct aim *aim, const char *name, double value);

@@ -81,13 +81,6 @@ static bool draw_plan(struct follow_ups *follow_ups, const struct fault *const *
   return true;
 }
 
-static unsigned targets_of(const struct aim *aim) {
-  unsigned nodes = 0;
-  for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
-    nodes |= (unsigned)aim->targets[i] << i;
-  return nodes;
-}
-
 bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan *healed,
                        const struct aim *aim, struct nemesis_plan *plan) {
   if (healed->followed && !random_chance(&follow_ups->random, REPEAT_CHANCE))
@@ -99,7 +92,7 @@ bool follow_up_of_heal(struct follow_ups *follow_ups, const struct nemesis_plan 
     if (follow_ups->faults[i]->kind == FAULT_POWER_LOSS)
       losses[count++] = follow_ups->faults[i];
   if (!draw_plan(follow_ups, count > 0 ? losses : follow_ups->faults, count ?: follow_ups->count,
-                 targets_of(aim), plan))
+                 aim_targets(aim), plan))
     return false;
   plan->awaits_return = healed->fault->touches & (TOUCHES_PROCESSES | TOUCHES_LINKS);
   return true;
@@ -112,14 +105,14 @@ bool follow_up_of_election(struct follow_ups *follow_ups, const struct aim *acti
   for (size_t i = 0; i < follow_ups->count; i++)
     if (!active || faults_may_overlap(active->fault, follow_ups->faults[i]))
       faults[count++] = follow_ups->faults[i];
-  const unsigned voters = ((1u << follow_ups->nodes) - 1) & ~(active ? targets_of(active) : 0);
+  const unsigned voters = ((1u << follow_ups->nodes) - 1) & ~(active ? aim_targets(active) : 0);
   return random_chance(&follow_ups->random, ELECTION_CHANCE) &&
          draw_plan(follow_ups, faults, count, voters, plan);
 }
 
 bool follow_up_of_onset(struct follow_ups *follow_ups, const struct aim *installed, int64_t left_ns,
                         struct nemesis_plan *plan) {
-  const unsigned all = (1u << follow_ups->nodes) - 1, cut_off = targets_of(installed);
+  const unsigned all = (1u << follow_ups->nodes) - 1, cut_off = aim_targets(installed);
   if (follow_ups->clocks.count == 0 || installed->fault->kind != FAULT_PARTITION || cut_off == 0 ||
       cut_off == all)
     return false;
@@ -145,7 +138,7 @@ int follow_up_aim_clock(const struct nemesis_plan *plan, const struct facts *fac
   for (size_t i = 0; i < facts->nodes; i++)
     aim->targets[i] =
         (plan->followed >> i & 1) && !facts->outside[i] && (role < 0 || facts->roles.of[i] == (size_t)role);
-  return targets_of(aim) != 0
+  return aim_targets(aim) != 0
              ? 0
              : error_set(error, ERR_UNAVAILABLE, "no node on that side of the partition has the role");
 }

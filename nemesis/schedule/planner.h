@@ -32,6 +32,9 @@ struct nemesis_plan {
   unsigned followed;  /* For a follow-up (follow_up.h), the nodes that it may hit; bit 0 is the first node. */
   bool awaits_return; /* `wait_ns` counts from when one of them is back in service. */
   const char *list;   /* Names its role, if the fault list of the schedule does not; otherwise NULL */
+  uint64_t round;     /* This and the next are as in struct planned_fault. */
+  bool is_bounce;
+  int64_t planned_ns; /* For the fault of a round, the time from which its duration counts; otherwise 0 */
   bool accompanies;   /* It is a clock fault that begins and ends with a partition. */
 };
 

@@ -225,9 +225,18 @@ void schedule_plan_paces(struct schedule *schedule, int64_t now_ns) {
     paces_continue(&schedule->paces, &schedule->script, now_ns);
 }
 
+/* A node that returned before the next one has left would be repaired by it. */
+static bool awaits_leaver(const struct script *script, const struct present *present) {
+  for (size_t i = 0; present->plan.round != 0 && i < script->count; i++)
+    if (script->entries[i].round != 0 && !script->entries[i].done &&
+        script->entries[i].due_ns < present->heal_ns)
+      return true;
+  return false;
+}
+
 enum schedule_turn schedule_turn(const struct schedule *schedule, int64_t now_ns, size_t *which) {
   for (size_t i = 0; i < schedule->present_count; i++)
-    if (schedule->present[i].heal_ns <= now_ns) {
+    if (schedule->present[i].heal_ns <= now_ns && !awaits_leaver(&schedule->script, &schedule->present[i])) {
       *which = i;
       return TURN_HEAL;
     }
@@ -259,7 +268,11 @@ const struct nemesis_plan *schedule_plan(struct schedule *schedule, size_t which
   schedule->scripted_plan = (struct nemesis_plan){.number = entry->number,
                                                   .fault = entry->fault,
                                                   .took_ns = entry->took_ns,
-                                                  .duration_ns = entry->for_ns};
+                                                  .duration_ns = entry->for_ns,
+                                                  .round = entry->round,
+                                                  .is_bounce = entry->is_bounce};
+  if (entry->round != 0 && entry->at_ns >= 0)
+    schedule->scripted_plan.planned_ns = schedule->script.began_ns + entry->at_ns;
   return &schedule->scripted_plan;
 }
 
@@ -302,6 +315,29 @@ static bool is_queued(const struct schedule *schedule, size_t which) {
   return false;
 }
 
+/* In a replay, another node may win an election. It then trades names with the recorded winner, unless one of
+ * them is out: the later rounds depend on which nodes have missed what. */
+static void rename_for_round(struct schedule *schedule, const struct planned_fault *entry,
+                             const struct facts *facts) {
+  size_t *renamed = schedule->renamed;
+  for (size_t i = 0; schedule->renamed_round == 0 && i < CLUSTER_NODES_MAX; i++)
+    renamed[i] = i;
+  const bool is_new = entry->round != schedule->renamed_round;
+  schedule->renamed_round = entry->round;
+  if (!is_new || entry->primary < 0 || facts->primary < 0)
+    return;
+  const size_t recorded = renamed[entry->primary], actual = (size_t)facts->primary;
+  for (const struct present *at = schedule->present; at < schedule->present + schedule->present_count; at++)
+    if (at->plan.round != 0 && (at->aim.targets[recorded] || at->aim.targets[actual]))
+      return;
+  if (facts->roles.of[recorded] != facts->roles.of[actual])
+    return;
+  for (size_t i = 0; i < CLUSTER_NODES_MAX; i++)
+    if (renamed[i] == actual)
+      renamed[i] = recorded;
+  renamed[entry->primary] = actual;
+}
+
 int schedule_aim(struct schedule *schedule, size_t which, const struct facts *facts, struct aim *aim,
                  struct error *error) {
   const struct fault *fault = schedule_plan(schedule, which)->fault;
@@ -315,6 +351,10 @@ int schedule_aim(struct schedule *schedule, size_t which, const struct facts *fa
   struct facts known = *facts;
   memcpy(known.last, schedule->last, sizeof known.last);
   known.drawn = which == WHICH_DRAWN;
+  if (!known.drawn && pending_entry(schedule, which)->round != 0) {
+    rename_for_round(schedule, pending_entry(schedule, which), facts);
+    known.renamed = schedule->renamed;
+  }
   known.plans_overlaps = known.drawn && schedule->planner.plans_overlaps;
   char role[ROLE_NAME_SIZE];
   struct random copy = schedule->next.aim;
@@ -357,7 +397,8 @@ static void start_active_period(struct schedule *schedule, struct present *prese
   const struct nemesis_plan *plan = &present->plan;
   const int64_t half_ns = plan->duration_ns / 2, after_ns = plan->fault->act_after_ns;
   present->installed_ns = now_ns;
-  present->heal_ns = fault_is_crash_point(plan->fault) ? NEVER : later(now_ns, plan->duration_ns);
+  present->heal_ns =
+      fault_is_crash_point(plan->fault) ? NEVER : later(plan->planned_ns ?: now_ns, plan->duration_ns);
   present->act_ns = after_ns > 0 ? now_ns + earlier(after_ns, half_ns) : NEVER;
   if (plan->removed_primary == 0 || present->has_failed_over)
     return;
@@ -455,7 +496,7 @@ static bool retry_scripted(struct planned_fault *entry, bool try_again, int64_t 
   if (entry->give_up_ns == 0)
     entry->give_up_ns = now_ns + TARGET_TIMEOUT_NS;
   if (try_again && now_ns < entry->give_up_ns) {
-    entry->due_ns = now_ns + RETRY_NS;
+    entry->due_ns = now_ns + (entry->round != 0 ? POLL_NS : RETRY_NS);
     return true;
   }
   entry->done = true;

@@ -93,7 +93,9 @@ struct schedule {
   struct nemesis_plan deferred; /* While `next` is a follow-up, the plan whose turn it has taken */
   int64_t followed_ns;          /* The time of the event that it follows */
   size_t nodes;
-  bool is_closed; /* See schedule_close(). */
+  size_t renamed[CLUSTER_NODES_MAX]; /* See struct facts. */
+  uint64_t renamed_round;            /* The last round for which that was updated; 0 before the first */
+  bool is_closed;                    /* See schedule_close(). */
 };
 
 /* Returns true if the fault is an operator's work, which takes as long as the system and the user's commands

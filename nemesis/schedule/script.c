@@ -106,9 +106,13 @@ static void arm_in_turn(struct script *script, size_t which, int64_t now_ns) {
     arm(entry, now_ns);
 }
 
+static bool is_generated(const struct planned_fault *entry) {
+  return entry->is_paced || (entry->round != 0 && !entry->scripted);
+}
+
 static size_t find_place(struct script *script, const struct planned_fault *entry) {
-  for (size_t i = 0; entry->is_paced && i < script->count; i++)
-    if (script->entries[i].is_paced && script->entries[i].done)
+  for (size_t i = 0; is_generated(entry) && i < script->count; i++)
+    if (is_generated(&script->entries[i]) && script->entries[i].done)
       return i;
   ARRAY_MAKE_ROOM(script->entries, script->count, script->capacity);
   return script->count++;

@@ -123,6 +123,10 @@ struct planned_fault {
   /* Index of the primary when the entry was recorded. Node names are rotated so that they have the same
    * position relative to the current primary. If -1, node names are used as they are. */
   int primary;
+  /* The number of its round (rounds/round.h), from 1; 0 if it has none. The faults of rounds are installed
+   * and healed in the order of their times, however late, and a replay renames their nodes together. */
+  uint64_t round;
+  bool is_bounce; /* Its targets restart at the change of round, and are not out. */
   char number_names[AIM_NUMBERS_MAX][NUMBER_NAME_SIZE];
   double numbers[AIM_NUMBERS_MAX];
   size_t number_count;
@@ -168,8 +172,9 @@ bool script_cannot_observe(const struct script *script, const struct script_even
 
 void script_free(struct script *script);
 
-/* Adds an entry and returns its index. An entry with no time or event is due at once. A paced entry takes the
- * place of a paced one that is done, so that a long run needs no more memory than a short one. */
+/* Adds an entry and returns its index. An entry with no time or event is due at once. An entry of a pace or
+ * of --rounds takes the place of such a one that is done, so that a long run needs no more memory than a
+ * short one. */
 size_t script_add(struct script *script, const struct planned_fault *entry, int64_t now_ns);
 
 void script_begin(struct script *script, int64_t now_ns);

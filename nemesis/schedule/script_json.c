@@ -238,6 +238,18 @@ static int read_draw(const struct script_place *place, const json_t *value, stru
   return 0;
 }
 
+static int read_round(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
+  if (!json_is_integer(value) || json_integer_value(value) < 1)
+    return parse_error(place, "round must be a positive integer");
+  entry->round = (uint64_t)json_integer_value(value);
+  return 0;
+}
+
+static int read_bounce(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
+  entry->is_bounce = json_is_true(value);
+  return json_is_boolean(value) ? 0 : parse_error(place, "bounce must be true or false");
+}
+
 static int read_moment(const struct script_place *place, const json_t *value, struct planned_fault *entry) {
   struct error why = {0};
   return crash_moment_read(value, &entry->moment, &why) == 0 ? 0 : parse_error(place, "%s", why.message);
@@ -259,7 +271,8 @@ static int read_member(const struct script_place *place, const char *member, con
     int (*read)(const struct script_place *place, const json_t *value, struct planned_fault *entry);
   } members[] = {{"targets", read_targets}, {"numbers", read_numbers},   {"primary", read_primary},
                  {"draw", read_draw},       {"optional", read_optional}, {"strength", read_strength},
-                 {"role", read_role},       {"place", read_moment},      {FIRST_PLACE, read_first}};
+                 {"role", read_role},       {"place", read_moment},      {FIRST_PLACE, read_first},
+                 {"round", read_round},     {"bounce", read_bounce}};
   const struct {
     const char *member;
     int64_t *time_ns;
@@ -288,7 +301,7 @@ static int read_member(const struct script_place *place, const char *member, con
   return parse_error(
       place,
       "unknown member '%.40s'; expected fault, at_ms or on, after_ms, took_ms, for_ms, "
-      "until, targets, role, grudge, links, numbers, strength, primary, draw, optional, place, " FIRST_PLACE,
+      "until, targets, role, grudge, links, numbers, strength, primary, draw, optional, round, bounce, place, " FIRST_PLACE,
       member);
 }
 
@@ -539,6 +552,10 @@ json_t *script_write_entry(const struct planned_fault *entry, size_t nodes) {
     json_object_set_new(object, "strength", json_real(entry->strength));
   if (entry->optional)
     json_object_set_new(object, "optional", json_true());
+  if (entry->round != 0)
+    json_object_set_new(object, "round", json_integer((json_int_t)entry->round));
+  if (entry->is_bounce)
+    json_object_set_new(object, "bounce", json_true());
   json_t *numbers = entry->number_count > 0 ? json_object() : NULL;
   for (size_t i = 0; i < entry->number_count; i++)
     json_object_set_new(numbers, entry->number_names[i], json_real(entry->numbers[i]));

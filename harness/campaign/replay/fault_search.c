@@ -81,10 +81,54 @@ static void add_parts(struct fault_search *search, struct choices *choices, size
     }
 }
 
+/* ---- Rounds ---- */
+
+/* Stores for each fault the rank of its round among those with a fault in `set`, from 1, or 0 if it has no
+ * such round. Returns the number of those rounds. `set` may be NULL for all faults. */
+static size_t rank_rounds(const struct fault_search *search, const bool *set, size_t *ranks) {
+  size_t count = 0;
+  int64_t last = 0;
+  for (size_t i = 0; i < search->count; i++) {
+    const bool counts = search->rounds[i] != 0 && (!set || set[i]);
+    count += counts && search->rounds[i] != last;
+    last = counts ? search->rounds[i] : last;
+    ranks[i] = counts ? count : 0;
+  }
+  return count;
+}
+
+/* Returns up to `size` rounds that end with the one of the fault `end`, which counts from 1. */
+static struct candidate *last_rounds(struct fault_search *search, size_t end, size_t size, int64_t repeats) {
+  size_t *ranks = xcalloc(search->count, sizeof *ranks);
+  bool *set = xcalloc(search->count, sizeof *set);
+  rank_rounds(search, NULL, ranks);
+  for (size_t i = 0; i < search->count; i++)
+    set[i] = ranks[i] == 0 || (ranks[i] <= ranks[end - 1] && ranks[end - 1] - ranks[i] < size);
+  struct candidate *candidate = candidate_of(search, set, repeats);
+  free(set);
+  free(ranks);
+  return candidate;
+}
+
+/* Adds what remains of the best candidate without one of `parts` equal parts of its rounds, the first ones
+ * first. A sequence of majorities seldom works without its middle, so the parts at both ends come before the
+ * others. */
+static void add_round_parts(struct fault_search *search, struct choices *choices, const size_t *ranks,
+                            size_t rounds, size_t parts, bool *set) {
+  assert(parts >= 2 && parts <= rounds);
+  for (size_t turn = 0; turn < parts; turn++) {
+    const size_t part = turn == 0 ? 0 : parts - turn, from = part * rounds / parts,
+                 to = (part + 1) * rounds / parts;
+    for (size_t i = 0; i < search->count; i++)
+      set[i] = search->best->set[i] && (ranks[i] <= from || ranks[i] > to);
+    add_subset(search, choices, set);
+  }
+}
+
 /* ---- The search ---- */
 
-static bool is_over(struct fault_search *search, bool wants_reserve) {
-  const bool over = search->is_over(search->context, wants_reserve);
+static bool is_over(struct fault_search *search, const struct candidate *candidate, bool wants_reserve) {
+  const bool over = search->is_over(search->context, candidate, wants_reserve);
   search->is_cut_short |= over;
   return over;
 }
@@ -109,7 +153,7 @@ static bool try_choices(struct fault_search *search, struct choices *choices, in
   for (size_t i = 0; i < choices->count && !found; i++) {
     struct candidate *candidate = choices->items[i];
     while (candidate->searched.recurred == 0 && candidate->searched.tries < tries &&
-           !is_over(search, search->best != NULL)) {
+           !is_over(search, candidate, search->best != NULL)) {
       plan_search(search, choices->items + i, choices->count - i, tries);
       search->run(search->context, candidate, &candidate->searched);
     }
@@ -147,11 +191,48 @@ static bool find_first(struct fault_search *search, int64_t tries) {
   return try_choices(search, &choices, tries);
 }
 
+/* The damage often lies a round or two before the result that shows it. */
+static bool find_first_rounds(struct fault_search *search, int64_t tries) {
+  const size_t end = search->earliest ?: search->suspects;
+  struct choices choices = {0};
+  if (tries == 1 && search->knows_cause)
+    add(&choices, range_of(search, search->likeliest - 1, search->likeliest, 1));
+  add(&choices, last_rounds(search, end, SUFFIX_MAX, 1));
+  add(&choices, last_rounds(search, end, 2 * SUFFIX_MAX, 1));
+  add(&choices, range_of(search, 0, search->count, 0));
+  add(&choices, last_rounds(search, end, SUFFIX_MAX, REPEATS));
+  if (tries == 1)
+    add(&choices, range_of(search, 0, 0, 1));
+  return try_choices(search, &choices, tries);
+}
+
+static bool find_fewer_rounds(struct fault_search *search, int64_t tries, bool *set) {
+  size_t *ranks = xcalloc(search->count, sizeof *ranks);
+  const size_t rounds = rank_rounds(search, search->best->set, ranks);
+  struct choices choices = {0};
+  bool found = false;
+  for (size_t parts = 2; !found && rounds > 1 && parts < 2 * rounds; parts *= 2) {
+    add_round_parts(search, &choices, ranks, rounds, parts < rounds ? parts : rounds, set);
+    found = try_choices(search, &choices, tries);
+  }
+  /* If one round is enough, none may be needed. */
+  if (rounds == 1) {
+    add(&choices, range_of(search, 0, 0, 1));
+    found = try_choices(search, &choices, 1);
+  }
+  free(ranks);
+  return found;
+}
+
 static bool find_smaller(struct fault_search *search, int64_t tries) {
   const struct candidate *best = search->best;
   struct choices choices = {0};
   bool *set = xcalloc(search->count, sizeof *set);
-  if (best->repeats == 0)
+  if (search->rounds && find_fewer_rounds(search, tries, set)) {
+    free(set);
+    return true;
+  }
+  if (best->repeats == 0 && !search->rounds)
     add(&choices, range_of(search, 0, search->suspects, 1));
   if (best->repeats > 1 && candidate_of(search, best->set, best->repeats / 2) != best)
     add(&choices, candidate_of(search, best->set, best->repeats / 2));
@@ -174,7 +255,7 @@ static bool is_rare(const struct candidate *candidate) {
 static void measure(struct fault_search *search, struct candidate *candidate, bool stops_if_rare) {
   while (candidate->measured.recurred < MEASURED_RECURRENCES &&
          candidate->measured.tries < MEASURED_TRIES_FACTOR * search->tries &&
-         !(stops_if_rare && is_rare(candidate)) && !is_over(search, false)) {
+         !(stops_if_rare && is_rare(candidate)) && !is_over(search, candidate, false)) {
     search->upcoming.count = 0;
     for (int64_t i = 0; i < MEASURED_RECURRENCES - candidate->measured.recurred; i++)
       add(&search->upcoming, candidate);
@@ -196,7 +277,7 @@ void fault_search_run(struct fault_search *search) {
   assert(search->suspects >= 1 && search->suspects <= search->count && search->earliest <= search->count &&
          !search->best);
   for (int64_t tries = 1; tries <= search->tries && !search->best; tries++)
-    find_first(search, tries);
+    (search->rounds ? find_first_rounds : find_first)(search, tries);
   if (!search->best)
     return;
   for (int64_t tries = 1; tries <= search->tries && !search->is_cut_short;)

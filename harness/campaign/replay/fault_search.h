@@ -3,7 +3,8 @@
  *
  * A real cluster is not deterministic, so a candidate gets several tries. Most candidates are wrong, so each
  * gets its first try before any gets its second. The cheap and likely ones come first. Delta debugging
- * (Zeller and Hildebrandt, TSE 2002) then reduces the first that reproduces the violation. */
+ * (Zeller and Hildebrandt, TSE 2002) then reduces the first that reproduces the violation. It removes whole
+ * rounds before single faults. */
 #ifndef ASSAY_HARNESS_CAMPAIGN_REPLAY_FAULT_SEARCH_H
 #define ASSAY_HARNESS_CAMPAIGN_REPLAY_FAULT_SEARCH_H
 
@@ -31,13 +32,16 @@ struct fault_search {
   const char *const *names; /* Indexed by fault */
   /* For each fault, how often it is injected if it stands alone, or 0 to search for that. May be NULL. */
   const int64_t *bursts;
+  /* For each fault, the number of its round, or 0 if it lasts through all of them. NULL without rounds. */
+  const int64_t *rounds;
   size_t likeliest; /* The number of the fault to try first, from 1; 0 for none */
   bool knows_cause; /* That fault evidently caused the violation. */
   int64_t tries;    /* For each candidate */
   /* Makes one try and adds it to `tally`, unless it failed. */
   void (*run)(void *context, const struct candidate *candidate, struct recurrence *tally);
-  /* Returns true if no more tries may begin. `wants_reserve` asks to leave time for the measurement. */
-  bool (*is_over)(void *context, bool wants_reserve);
+  /* Returns true if no try of the candidate may begin. `wants_reserve` asks to leave time for the
+   * measurement. */
+  bool (*is_over)(void *context, const struct candidate *candidate, bool wants_reserve);
   void *context;
 
   /* During run(): its candidate, and then those of the next tries if this one misses. */

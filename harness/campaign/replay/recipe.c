@@ -62,10 +62,9 @@ static bool is_default_master(const char *path) {
  * listed here, so a new flag is safe by default. */
 static bool is_harmless_flag(const struct flag *flag, const char *value) {
   static const char *const keywords[] = {
-      "workload",  "reads",       "nemesis", "fault-every", "availability",
-      "crashes",   "consistency", "link",    "journal",     "session-policy",
-      "fence",     "bug",         "name",    "leave-out",   "require",
-      "follow-up", NULL};
+      "workload",    "reads",     "nemesis", "fault-every",    "availability", "crashes",
+      "consistency", "link",      "journal", "session-policy", "fence",        "bug",
+      "name",        "leave-out", "require", "follow-up",      "rounds",       NULL};
   static const char *const local_providers[] = {"auto", "netns", "host", NULL};
   if (flag->kind != FLAG_STRING && flag->kind != FLAG_LIST)
     return true;
@@ -121,9 +120,9 @@ static const struct flag *flag_of_word(const struct flag *flags, size_t count, c
  * `keeps_faults` is set, the flags that request faults. `value` is NULL for a boolean flag without a
  * value. */
 static void add_flag(struct recipe *recipe, const struct flag *flag, const char *value) {
-  static const char *const fault_flags[] = {"nemesis",        "schedule",       "fault-every",
-                                            "fault-interval", "fault-duration", "follow-up",
-                                            "until-failover", "hold-isolated",  NULL};
+  static const char *const fault_flags[] = {"nemesis",        "schedule",  "fault-every",    "fault-interval",
+                                            "fault-duration", "follow-up", "until-failover", "hold-isolated",
+                                            "rounds",         NULL};
   if (strcmp(flag->name, "store") == 0 || strcmp(flag->name, "places") == 0 ||
       (!recipe->request->keeps_faults && is_among(flag->name, fault_flags)))
     return;

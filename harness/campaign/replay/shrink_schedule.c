@@ -13,6 +13,7 @@
 #include "harness/common/stops.h"
 #include "harness/judge/class.h"
 #include "harness/judge/places/places.h"
+#include "harness/report/rounds.h"
 #include "harness/store/recorded_schedule.h"
 #include "harness/store/store.h"
 
@@ -181,13 +182,20 @@ static void run_candidate(void *context, const struct candidate *candidate, stru
   }
 }
 
-/* The measurement gets the last third of the budget. */
-static bool is_over(void *context, bool wants_reserve) {
+/* The measurement gets the last third of the budget. No try begins that would end after the budget, except a
+ * first one whose length is unknown. */
+static bool is_over(void *context, const struct candidate *candidate, bool wants_reserve) {
   const struct shrink *shrink = context;
-  const int64_t budget_ns = shrink->settings->budget_ns;
-  return !tries_can_continue(&shrink->tries) || shrink->failures >= FAILURES_MAX ||
-         (shrink->tries.count > 0 &&
-          time_monotonic_ns() - shrink->began_ns >= (wants_reserve ? budget_ns / 3 * 2 : budget_ns));
+  const int64_t budget_ns = shrink->settings->budget_ns, spent_ns = time_monotonic_ns() - shrink->began_ns,
+                overhead_ns = shrink->tries.overhead_ns ?: shrink->settings->overhead_ns;
+  if (!tries_can_continue(&shrink->tries) || shrink->failures >= FAILURES_MAX)
+    return true;
+  if (shrink->tries.count == 0 && overhead_ns == 0)
+    return false;
+  json_t *schedule = schedule_of(shrink, candidate);
+  const int64_t try_ns = schedule_load_ms(schedule) * NS_PER_MS + overhead_ns;
+  json_decref(schedule);
+  return spent_ns + try_ns > budget_ns || (wants_reserve && spent_ns >= budget_ns / 3 * 2);
 }
 
 /* ---- The result ---- */
@@ -226,6 +234,12 @@ static void print_found(const struct shrink *shrink, const char *runs) {
            shown(class_name(shrink->replayed.violation).text), best->measured.recurred, best->measured.tries);
   if (is_out_of_time(shrink))
     printf("the time ran out; a larger --time-budget may give fewer faults or a better measurement\n");
+  json_t *schedule = schedule_of(shrink, best), *lines = rounds_lines(schedule, INT64_MAX);
+  for (size_t i = 0; i < json_array_size(lines); i++)
+    printf("%s%-8s %s\n", i == 0 ? "\n" : "", i == 0 ? "rounds" : "",
+           shown(json_string_value(json_array_get(lines, i))));
+  json_decref(lines);
+  json_decref(schedule);
   printf("\nschedule %s\nagain    assay replay %s --schedule %s%s%s%s\n", shown(shrink->result_path),
          shell_word(shrink->replayed.run), shell_word(shrink->result_path),
          request->system ? " --system " : "", request->system ? shell_word(request->system) : "",
@@ -288,14 +302,19 @@ static int shrink_faults(struct shrink *shrink, struct error *error) {
   if (status != 0)
     return status;
   struct words names = {0};
-  int64_t *bursts = xcalloc(json_array_size(faults), sizeof *bursts);
+  int64_t *bursts = xcalloc(json_array_size(faults), sizeof *bursts),
+          *rounds = xcalloc(json_array_size(faults), sizeof *rounds);
+  bool has_rounds = false;
   for (size_t i = 0; i < json_array_size(faults); i++) {
     words_add(&names, "%s", document_string(json_array_get(faults, i), "fault", "?"));
     bursts[i] = burst_of(shrink, json_array_get(faults, i));
+    rounds[i] = document_integer(json_array_get(faults, i), "round", 0);
+    has_rounds |= rounds[i] != 0;
   }
   shrink->search = (struct fault_search){.count = names.count,
                                          .names = (const char *const *)names.items,
                                          .bursts = bursts,
+                                         .rounds = has_rounds ? rounds : NULL,
                                          .tries = shrink->settings->tries,
                                          .run = run_candidate,
                                          .is_over = is_over,
@@ -314,6 +333,7 @@ static int shrink_faults(struct shrink *shrink, struct error *error) {
   fault_search_free(&shrink->search);
   words_free(&names);
   free(bursts);
+  free(rounds);
   return status;
 }
 

@@ -80,6 +80,8 @@ static json_t *perform(struct tries *tries, const struct try_plan *plans, size_t
   json_t *result = json_incref(job->result);
   if (!result && stops_count() == 0)
     tries->error = job->error;
+  if (plans[0].time_ns > 0)
+    tries->overhead_ns = MAX(tries->overhead_ns, job->elapsed_ns - plans[0].time_ns);
   free(job->context);
   job_free(job);
   return result;

@@ -28,6 +28,7 @@ struct tries {
   void *context;
   struct jobs jobs;
   int64_t count, ended[TRY_OUTCOMES];
+  int64_t overhead_ns; /* The longest time that a try with a plan has taken beyond its load */
   json_t *last;        /* The result of the last try that had one */
   json_t *others;      /* The number of tries with each other class */
   json_t *situations;  /* The sum over the clean tries */

@@ -47,11 +47,8 @@ static void absorb_faults(struct fault_pool *pool, const json_t *rows) {
 
 static int64_t episode_ns(const json_t *summary, size_t episode, const char *member) {
   const json_t *row = json_object_get(json_object_get(summary, "episodes"), episodes[episode].name);
-  int64_t namesakes = 0;
-  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
-    namesakes += strcmp(episodes[i].name, episodes[episode].name) == 0;
   const double seconds = document_number(row, member, 0);
-  return seconds > 0 && seconds < 1e8 ? (int64_t)(seconds * 1e9) / namesakes : 0;
+  return seconds > 0 && seconds < 1e8 ? (int64_t)(seconds * 1e9) : 0;
 }
 
 void search_absorb_coverage(struct search *search, const json_t *summary) {
@@ -62,6 +59,7 @@ void search_absorb_coverage(struct search *search, const json_t *summary) {
   absorb_faults(&search->strategy.pool, json_object_get(summary, "faults"));
   for (i = 0; i < STRATEGY_EPISODES; i++)
     search->strategy.episodes[i].covered_ns += episode_ns(summary, i, "seconds");
+  round_coverage_absorb(&search->strategy.rounds.coverage, json_object_get(summary, "rounds"), true);
   json_object_foreach(json_object_get(summary, "settings"), name, values) {
     json_array_foreach(values, i, value) search_note_setting(search, name, json_incref(value));
   }
@@ -150,6 +148,7 @@ static void take_as_guide(struct search *search, const json_t *summary) {
   struct fault_pool *pool = &search->strategy.pool;
   for (size_t i = 0; i < STRATEGY_EPISODES; i++)
     search->strategy.episodes[i].guide_ns += episode_ns(summary, i, "seconds");
+  round_coverage_absorb(&search->strategy.rounds.coverage, json_object_get(summary, "rounds"), false);
   for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++)
     entry->was_tested_before =
         document_integer(situations_find(json_object_get(summary, "faults"), entry->fault->description.name),

@@ -2,16 +2,14 @@
 
 #include "harness/campaign/search/kinds.h"
 
-/* A system may rely on a node that stays up. If it is reduced to one node, it therefore gets only the faults
- * that are allowed to hit all nodes. */
-static bool suits_one_node(const struct pool_fault *entry) {
+bool episode_suits_one_node(const struct pool_fault *entry) {
   return pool_is_usable(entry) && (entry->fault->aim == aim_at_all || entry->fault->kind == FAULT_UPGRADE);
 }
 
 bool episode_find_faults(const struct strategy *strategy, const struct episode *episode, enum variation size,
                          struct episode_faults *found) {
   bool (*const test)(const struct pool_fault *) =
-      size == VARIATION_ONE_NODE ? suits_one_node : pool_is_usable;
+      size == VARIATION_ONE_NODE ? episode_suits_one_node : pool_is_usable;
   const struct fault_pool *pool = &strategy->pool;
   const struct pool_subset partner = pool_select(pool, episode->partner ?: "none", test);
   found->faults = pool_select(pool, episode->faults, test);
@@ -27,6 +25,9 @@ bool episode_find_faults(const struct strategy *strategy, const struct episode *
     found->faults = pool_pending_named(pool);
   if (episode->is_of_named && size != VARIATION_ONE_NODE && found->faults.count == 0)
     found->faults = turns_neglected_name(&strategy->turns, pool, strategy->time_ns / 2);
+  if (episode->rounds == LONG_ROUND &&
+      (strategy->settings->cluster.nodes == 1 || !round_runs_are_allowed(strategy)))
+    return false;
   if (found->faults.count == 0 || (episode->partner && partner.count == 0) ||
       (episode->premise && pool_select(pool, episode->premise, test).count == 0) ||
       (episode->strikes && (found->strikes.count == 0 || strategy->settings->paces.count > 0)))

@@ -8,6 +8,10 @@ struct episode_faults {
   struct pool_subset faults, strikes;
 };
 
+/* A system may rely on a node that stays up. If it is reduced to one node, it therefore gets only the faults
+ * that are allowed to hit all nodes. */
+bool episode_suits_one_node(const struct pool_fault *entry);
+
 /* Returns false if the episode is impossible. */
 bool episode_find_faults(const struct strategy *strategy, const struct episode *episode, enum variation size,
                          struct episode_faults *found);

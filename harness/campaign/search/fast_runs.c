@@ -40,7 +40,7 @@ static void conclude_trial(struct search *search, struct task *task, json_t *res
   speeds_record_trial(speeds, task->settings.speed, serves_steadily(&task->settings, result) && !is_futile);
   if (is_futile)
     speeds_lower(speeds, 1);
-  if (speeds->current != task->settings.speed && stops_count() == 0)
+  if (speeds->tolerated < task->settings.speed && stops_count() == 0)
     fprintf(search->series.out, "  continuing %s: %s\n",
             speeds->limit > 1 ? "at a lower speed" : "at the true rate",
             has_code(result, "true-clocks")       ? "not all clocks can be changed"
@@ -51,7 +51,8 @@ static void conclude_trial(struct search *search, struct task *task, json_t *res
 
 bool search_try_speed(struct search *search) {
   struct strategy *strategy = &search->strategy;
-  const int64_t speed = speeds_next_trial(&strategy->speeds, strategy->pacing.failover_ns);
+  const int64_t speed = speeds_next_trial(&strategy->speeds, strategy->pacing.failover_ns)
+                            ?: speeds_begin_aging_trial(&strategy->speeds);
   if (speed == 0)
     return false;
   strategy->speeds.is_on_trial = true;

@@ -183,6 +183,7 @@ void findings_free(struct findings *findings) {
     json_decref(finding->document);
     json_decref(finding->shrunk);
     json_decref(finding->injected);
+    json_decref(finding->rounds);
     json_decref(finding->key.crash);
     json_decref(finding->messages);
     free(finding->known);

@@ -28,6 +28,7 @@ struct finding {
   json_t *document;         /* The contents of that file, or the run's result as class_split() returns it */
   size_t rank;              /* Among the violations of its run; 0 for the worst */
   json_t *shrunk;           /* The result of shrinking; NULL if that was not tried */
+  json_t *rounds;           /* The lines that describe its rounds, or NULL */
   json_t *injected;         /* For a shrunk one, the number of entries of each fault that remain */
   struct finding *leader;   /* The entry that stands for its group; may be itself */
   int64_t runs;             /* For a leader, the number of violations in the group */

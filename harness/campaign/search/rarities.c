@@ -26,6 +26,7 @@ static void copy_plan(const struct planned_run *from, struct planned_run *to) {
   *to = *from;
   to->settings.nemesis = copy_text(&from->faults, &to->faults, settings->nemesis);
   to->settings.follow_ups = copy_text(&from->follow_ups, &to->follow_ups, settings->follow_ups);
+  to->settings.rounds = copy_text(&from->rounds, &to->rounds, settings->rounds);
   to->settings.paces.items[0] = copy_text(&from->pace, &to->pace, settings->paces.items[0]);
 }
 

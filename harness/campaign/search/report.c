@@ -73,6 +73,10 @@ static void print_finding(FILE *out, const json_t *finding) {
     fprintf(out, "  found    by shard %" PRId64 "\n", document_integer(finding, "shard", 0));
   if (json_object_get(finding, "injected"))
     print_injected(out, json_object_get(finding, "injected"));
+  size_t i;
+  json_array_foreach(json_object_get(finding, "rounds"), i, sentence) {
+    fprintf(out, "  %-8s %s\n", i == 0 ? "rounds" : "", shown(json_string_value(sentence) ?: ""));
+  }
   if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)
     print_shrunk(out, finding);
   print_member(out, "run", finding, "run");
@@ -148,6 +152,11 @@ static void print_coverage(FILE *out, const json_t *summary) {
   print_settings(out, json_object_get(summary, "settings"));
   if (json_object_get(summary, "failover_ms"))
     fprintf(out, "%-18s %.1fs\n", "failover took", document_number(summary, "failover_ms", 0) / 1000);
+  const json_t *rounds = json_object_get(summary, "rounds");
+  if (rounds)
+    fprintf(out, "%-18s %" PRId64 " of %" PRId64 " pairs, and %" PRId64 " triples\n", "rounds covered",
+            document_integer(rounds, "pairs", 0), document_integer(rounds, "pairs_possible", 0),
+            document_integer(rounds, "triples", 0));
   const json_t *time = json_object_get(summary, "time");
   if (document_number(time, "runs_seconds", 0) > 0)
     fprintf(out, "%-18s %.0fs, %.0f %% of it under load\n", "runs took",

@@ -11,6 +11,8 @@
 #define SLOW_FAILOVER_NS NS_PER_S
 #define WANTED_FAILOVER_NS (500 * NS_PER_MS) /* A busy machine delays a process for a part of that. */
 #define SPEED_UNMEASURED 12
+#define SPEED_OF_AGING 8
+#define AGING_TRIALS 2
 #define TRUE_ONE_IN 8 /* The true rate gets this part of the load, besides the episodes that need it. */
 
 struct speeds speeds_begin(const struct settings *settings) {
@@ -18,7 +20,7 @@ struct speeds speeds_begin(const struct settings *settings) {
                          settings->cluster.nodes > 1 &&
                          cluster_settings_check_speed(&settings->cluster, NULL) == 0;
   const int64_t speed = MAX(settings->speed, 1);
-  return (struct speeds){speed, can_learn ? SPEED_LEARNED_MAX : speed, settings->given.speed};
+  return (struct speeds){speed, can_learn ? SPEED_LEARNED_MAX : speed, settings->given.speed, speed};
 }
 
 static int64_t wanted_speed(const struct speeds *speeds, int64_t failover_ns) {
@@ -34,20 +36,33 @@ int64_t speeds_next_trial(const struct speeds *speeds, int64_t failover_ns) {
   return speeds->has_suitable_workload && !speeds->is_on_trial && speed >= 2 * speeds->current ? speed : 0;
 }
 
+int64_t speeds_begin_aging_trial(struct speeds *speeds) {
+  const int64_t speed = MIN(SPEED_OF_AGING, speeds->limit);
+  if (!speeds->wants_aging || !speeds->has_suitable_workload || speeds->is_on_trial ||
+      speed < 2 * speeds->tolerated || speeds->aging_trials == AGING_TRIALS)
+    return 0;
+  speeds->aging_trials++;
+  speeds->is_on_aging_trial = true;
+  return speed;
+}
+
 void speeds_lower(struct speeds *speeds, int64_t failed) {
   if (speeds->is_given)
     return;
   speeds->limit = MIN(speeds->limit, MAX(failed / 2, 1));
   speeds->current = MIN(speeds->current, speeds->limit);
+  speeds->tolerated = MIN(speeds->tolerated, speeds->limit);
 }
 
 void speeds_record_trial(struct speeds *speeds, int64_t speed, bool has_passed) {
   assert(speeds->is_on_trial && speed > 1);
-  speeds->is_on_trial = false;
-  if (has_passed)
+  if (has_passed && !speeds->is_on_aging_trial)
     speeds->current = MIN(speed, speeds->limit);
+  if (has_passed)
+    speeds->tolerated = MIN(MAX(speeds->tolerated, speed), speeds->limit);
   else
     speeds_lower(speeds, speed);
+  speeds->is_on_trial = speeds->is_on_aging_trial = false;
 }
 
 /* Wrong data of a lock would need a run at the true rate anyway. */
@@ -58,8 +73,7 @@ bool speeds_suit_workload(const struct settings *settings) {
 
 /* A node that is busy with a full load misses its short timeouts. */
 static bool suits_fast_time(size_t episode, const struct settings *settings) {
-  return episodes[episode].rate != FULL_RATE && episodes[episode].rate != PEAK_RATE &&
-         speeds_suit_workload(settings);
+  return episodes[episode].rate != FULL_RATE && speeds_suit_workload(settings);
 }
 
 int64_t speeds_allowed(const struct speeds *speeds, size_t episode, const struct settings *settings) {
@@ -76,17 +90,29 @@ int64_t speeds_choose(const struct speeds *speeds, size_t episode, const struct 
   return is_due ? 1 : speeds_allowed(speeds, episode, settings);
 }
 
+int64_t speeds_for_aging(const struct speeds *speeds, size_t episode, const struct settings *settings) {
+  const struct episode_speed *own = &speeds->episodes[episode];
+  if (speeds->is_given)
+    return speeds_allowed(speeds, episode, settings);
+  return own->stays_true || own->suspected != 0 || !speeds_suit_workload(settings) ? 1 : speeds->tolerated;
+}
+
 void speeds_reserve(struct speeds *speeds, size_t episode, const struct settings *settings) {
   if (suits_fast_time(episode, settings))
     *(settings->speed > 1 ? &speeds->fast_ns : &speeds->true_ns) += settings->time_ns;
 }
 
+static bool measures_failover(size_t episode, const json_t *result) {
+  const unsigned kinds = kinds_of_result(result);
+  return (episodes[episode].goal && kinds == kinds_named("partition")) ||
+         (episodes[episode].rounds == MIXED_ROUNDS && kinds == kinds_named("pause"));
+}
+
 /* Returns the true time of a run's longest failover, or 0. If the leader is unknown, the longest time without
- * any success under a partition of one node is the best estimate. */
+ * any success while one node is cut off or paused is the best estimate. */
 static int64_t failover_ms_of(size_t episode, const json_t *result) {
   const json_t *evidence = json_object_get(result, "evidence");
-  if (json_is_null(json_object_get(evidence, "faults_on_leader")) && episodes[episode].goal &&
-      kinds_of_result(result) == kinds_named("partition"))
+  if (json_is_null(json_object_get(evidence, "faults_on_leader")) && measures_failover(episode, result))
     return document_integer(result, "longest_gap_ms", 0);
   return document_integer(evidence, "longest_failover_ms", 0);
 }
@@ -97,7 +123,8 @@ void speeds_record(struct speeds *speeds, size_t episode, const struct settings 
   const json_t *row = situations_find(json_object_get(result, "situations"), "failover");
   struct episode_speed *own = &speeds->episodes[episode];
   /* Other measurements are in fast time, or of failovers after several faults. */
-  if (speeds->failover_ns == 0 || (settings->speed == 1 && episodes[episode].goal))
+  if (speeds->failover_ns == 0 ||
+      (settings->speed == 1 && (episodes[episode].goal || measures_failover(episode, result))))
     speeds->failover_ns = MAX(speeds->failover_ns, failover_ns);
   speeds->has_suitable_workload |= speeds_suit_workload(settings);
   speeds->has_missed_failover |=
@@ -105,7 +132,9 @@ void speeds_record(struct speeds *speeds, size_t episode, const struct settings 
       document_integer(json_object_get(result, "evidence"), "faults_on_leader", 0) > 0;
   if (own->suspected == 0 || settings->speed > 1)
     return;
-  if (is_conclusive)
+  /* An absence has the full load, so it says nothing about the speed of other runs. */
+  const bool blames_speed = is_conclusive && episodes[episode].rounds != LONG_ROUND;
+  if (blames_speed)
     speeds_lower(speeds, own->suspected);
-  *own = (struct episode_speed){.stays_true = own->stays_true || !is_conclusive};
+  *own = (struct episode_speed){.stays_true = own->stays_true || !blames_speed};
 }

@@ -7,6 +7,7 @@
 
 #include "harness/campaign/search/episode_faults.h"
 #include "harness/campaign/search/kinds.h"
+#include "harness/campaign/search/strategy_parts.h"
 #include "harness/common/document.h"
 #include "harness/judge/situations/situations.h"
 #include "nemesis/schedule/schedule.h"
@@ -27,17 +28,14 @@
 #define RUNS_MIN 5    /* No load is stretched beyond this part of the budget. */
 #define RUNS_USUAL 40 /* With loads of this part of the budget, each episode gets a run. */
 #define FOLLOW_UP_CHANCE 0.4
-#define SLOW_RATE 100
 #define FAST_FAILOVERS_WEIGHT 3
 /* The lead that a long run reaches. With it, a short trial shows whether the system compares its clock with
  * true times. */
 #define TRIAL_LEAD_NS (600 * NS_PER_S)
-#define FAST_RATE 400                 /* Leaves processor time for the timeouts of fast time. */
 #define FAST_MIN_NS (200 * NS_PER_MS) /* A shorter fault would end before the clients have felt it. */
 #define PENALTY_DOUBLINGS_MAX 12
-#define LONG_RUN_RATE 2000 /* Bounds the history of a stretched run. */
 
-static int64_t scaled_ns(const struct strategy *strategy, int64_t time_ms) {
+int64_t strategy_scaled_ns(const struct strategy *strategy, int64_t time_ms) {
   return (int64_t)ceil((double)time_ms * strategy->settings->cluster.system->time_scale) * NS_PER_MS;
 }
 
@@ -46,14 +44,18 @@ static int64_t faster_ns(int64_t time_ns, int64_t speed) {
   return MAX(time_ns / speed, MIN(time_ns, FAST_MIN_NS));
 }
 
-/* Rounds down to a whole second. `low_ns` prevails over `high_ns`. */
-static int64_t load_between(int64_t low_ns, int64_t wanted_ns, int64_t high_ns) {
+int64_t load_between(int64_t low_ns, int64_t wanted_ns, int64_t high_ns) {
   const double load_ns = fmax((double)low_ns, fmin((double)wanted_ns, (double)high_ns));
   return (int64_t)fmax(load_ns / 1e9, 1) * NS_PER_S;
 }
 
+/* A replay at the true rate may have to follow, which should not take more than twice the budget. */
+int64_t strategy_longest_load_ns(const struct settings *settings, int64_t left_ns) {
+  return MIN(MIN(settings->search_ns / RUNS_MIN, 2 * settings->search_ns / settings->speed), left_ns);
+}
+
 static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
-  return load_between(scaled_ns(strategy, LOAD_MIN_MS), scaled_ns(strategy, LOAD_MS),
+  return load_between(strategy_scaled_ns(strategy, LOAD_MIN_MS), strategy_scaled_ns(strategy, LOAD_MS),
                       strategy->jobs * strategy->settings->search_ns / runs);
 }
 
@@ -61,7 +63,7 @@ static int64_t usual_load_ns(const struct strategy *strategy, int64_t runs) {
 static bool begins_with_measurement(const struct strategy *strategy) {
   const struct settings *settings = strategy->settings;
   return strategy->speeds.limit > strategy->speeds.current && settings->cluster.system->reports_primary &&
-         settings->search_ns >= scaled_ns(strategy, LEARNING_MIN_MS);
+         settings->search_ns >= strategy_scaled_ns(strategy, LEARNING_MIN_MS);
 }
 
 void strategy_init(struct strategy *strategy, const struct settings *settings) {
@@ -86,12 +88,14 @@ void strategy_free(struct strategy *strategy) {
   rotation_free(&strategy->rotation);
   turns_free(&strategy->turns);
   rarities_free(&strategy->rarities);
+  round_coverage_free(&strategy->rounds.coverage);
 }
 
 void planned_run_free(struct planned_run *run) {
   bytes_free(&run->faults);
   bytes_free(&run->pace);
   bytes_free(&run->follow_ups);
+  bytes_free(&run->rounds);
 }
 
 static int64_t planned_ns(const struct strategy *strategy, size_t episode) {
@@ -118,9 +122,8 @@ static bool repeats_finding(const struct strategy *strategy, unsigned kinds) {
   return false;
 }
 
-/* Removes faults until the rest cannot cause a finding again, unless none would remain. */
-static void avoid_findings(const struct strategy *strategy, struct random *random,
-                           struct pool_subset *faults) {
+void strategy_avoid_findings(const struct strategy *strategy, struct random *random,
+                             struct pool_subset *faults) {
   struct pool_subset rest = *faults;
   const size_t first = (size_t)random_below(random, strategy->pool.count);
   unsigned kept = 0;
@@ -140,7 +143,7 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, i
                        struct pool_subset *faults, struct tempo *tempo) {
   const struct fault_pool *pool = &strategy->pool;
   if (random_chance(random, 0.8))
-    avoid_findings(strategy, random, faults);
+    strategy_avoid_findings(strategy, random, faults);
   struct pool_subset fresh = *faults;
   for (size_t i = 0; i < pool->count; i++)
     if (pool_was_injected(&pool->faults[i]))
@@ -157,7 +160,7 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, i
   for (size_t i = 0; i < pool->count; i++)
     if (faults->has[i])
       drawn[count++] = pool->faults[i].fault;
-  *tempo = (struct tempo){scaled_ns(strategy, 800), scaled_ns(strategy, 1600)};
+  *tempo = (struct tempo){strategy_scaled_ns(strategy, 800), strategy_scaled_ns(strategy, 1600)};
   swarm_draw(random_next(random), drawn, &count, tempo);
   *tempo = (struct tempo){faster_ns(tempo->interval_ns, speed), faster_ns(tempo->duration_ns, speed)};
   for (size_t i = 0, next = 0; i < pool->count; i++)
@@ -197,7 +200,7 @@ static bool needs_failovers(const struct strategy *strategy, struct random *rand
   const unsigned removing = kinds_named("partition") | kinds_named("pause");
   if (!episode->faults)
     return (pool_kinds(&strategy->pool, &found->faults) & removing) && random_chance(random, 0.5);
-  return episode->goal || episode->deposes || (pool_kinds(&strategy->pool, &found->strikes) & removing);
+  return episode->goal != NULL;
 }
 
 /* Returns the least duration of the run's faults, or 0. */
@@ -212,6 +215,12 @@ static int64_t await_failovers(const struct strategy *strategy, int64_t duration
       .left_ns = left_ns};
   run->is_probe = request.goal && goal_needs_probe(request.goal);
   return pacing_apply(&strategy->pacing, &request, &run->settings);
+}
+
+void strategy_allow_missed_faults(struct settings *settings) {
+  struct flag_list *allowed = &settings->strict.allowed;
+  if (allowed->count < FLAG_LIST_MAX)
+    allowed->items[allowed->count++] = "missed-faults";
 }
 
 static void set_faults(const struct strategy *strategy, struct random *random, int64_t stretch,
@@ -231,12 +240,12 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
     run->name = settings->schedule ? "schedule" : "load";
     return;
   }
-  struct tempo tempo = {faster_ns(scaled_ns(strategy, episode->interval_ms), settings->speed),
-                        faster_ns(scaled_ns(strategy, episode->duration_ms), settings->speed)};
+  struct tempo tempo = {faster_ns(strategy_scaled_ns(strategy, episode->interval_ms), settings->speed),
+                        faster_ns(strategy_scaled_ns(strategy, episode->duration_ms), settings->speed)};
   if (!episode->faults)
     draw_swarm(strategy, random, settings->speed, &found.faults, &tempo);
   if (episode->goal && !settings->cluster.system->reports_primary && episode->duration_ms < UNHELD_MS)
-    tempo.duration_ns = faster_ns(scaled_ns(strategy, UNHELD_MS), settings->speed);
+    tempo.duration_ns = faster_ns(strategy_scaled_ns(strategy, UNHELD_MS), settings->speed);
   /* A longer run has either longer faults or more of them. */
   if (run->has_crash_points) /* A follower may have to lag for long to need a snapshot. */
     tempo.duration_ns *= stretch;
@@ -263,15 +272,15 @@ static void set_faults(const struct strategy *strategy, struct random *random, i
     settings->hold_isolated_ns =
         strategy->pacing.has_waited_in_vain || run->is_measurement ? 0 : settings_hold_isolated_ns(&asked);
   /* The search as a whole must inject each kind, so only a turn waits for its faults. */
-  struct flag_list *allowed = &settings->strict.allowed;
-  if (run->turns == 0 && !episode->is_of_named && allowed->count < FLAG_LIST_MAX)
-    allowed->items[allowed->count++] = "missed-faults";
+  if (run->turns == 0 && !episode->is_of_named)
+    strategy_allow_missed_faults(settings);
   settings->nemesis_given = settings->fault_duration_given = true;
   if (!episode->strikes)
     return;
   pool_append_list(&strategy->pool, &found.strikes, &run->pace);
   /* A restart is no faster in fast time, so these come at most three times as often. */
-  const int64_t every_ns = faster_ns(scaled_ns(strategy, episode->strike_every_ms), MIN(settings->speed, 3));
+  const int64_t every_ns =
+      faster_ns(strategy_scaled_ns(strategy, episode->strike_every_ms), MIN(settings->speed, 3));
   bytes_append_format(&run->pace, "=%.0fms", fmin((double)every_ns / 1e6, time_ms / 2));
   settings->paces = (struct flag_list){{(const char *)run->pace.data}, 1};
 }
@@ -285,7 +294,16 @@ static bool may_have_missed_primary(const struct strategy *strategy, size_t epis
          planned_ns(strategy, episode) < 3 * episodes[episode].length * strategy->time_ns;
 }
 
-/* The episodes share the time equally. One that awaits a probe, or that still covers new places, gets
+/* Rounds get as much time as all other episodes together. Returns what to compare with the time of another.
+ */
+static int64_t rank_of_rounds(const struct strategy *strategy, size_t rounds) {
+  int64_t others_ns = 0;
+  for (size_t i = 0; i < STRATEGY_EPISODES; i++)
+    others_ns += i != rounds ? planned_ns(strategy, i) : 0;
+  return planned_ns(strategy, rounds) <= others_ns || strategy->rounds.mixed == 0 ? 0 : INT64_MAX / 2;
+}
+
+/* The other episodes have equal shares. One that awaits a probe, or that still covers new places, gets
  * more, and one that would repeat a finding gets less. Returns STRATEGY_EPISODES if none is possible. */
 static size_t choose_episode(const struct strategy *strategy) {
   size_t best = STRATEGY_EPISODES;
@@ -293,7 +311,7 @@ static size_t choose_episode(const struct strategy *strategy) {
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
     const struct episode_state *state = &strategy->episodes[i];
     struct episode_faults found;
-    int64_t spent_ns = planned_ns(strategy, i);
+    int64_t spent_ns = planned_ns(strategy, i) / (episodes[i].shares ?: 1);
     const bool is_idle = state->running_ns == 0; /* Otherwise its next result may change what it needs. */
     if (!episode_find_faults(strategy, &episodes[i], VARIATION_NONE, &found) ||
         (episodes[i].is_of_named && !is_idle))
@@ -305,6 +323,11 @@ static size_t choose_episode(const struct strategy *strategy) {
     if (episodes[i].faults && repeats_finding(strategy, pool_kinds(&strategy->pool, &found.faults) |
                                                             pool_kinds(&strategy->pool, &found.strikes)))
       spent_ns *= 3;
+    if (episodes[i].rounds == LONG_ROUND && round_runs_await_fast_absence(strategy) &&
+        !strategy->speeds.episodes[i].stays_true)
+      spent_ns = 0;
+    if (episodes[i].rounds == MIXED_ROUNDS && round_runs_are_allowed(strategy))
+      spent_ns = rank_of_rounds(strategy, i);
     if (is_idle && (state->needs_replacement || pacing_is_urgent(&strategy->pacing, &state->goal)))
       return i;
     if (spent_ns + state->turn < least_ns) {
@@ -324,10 +347,12 @@ void strategy_order_episodes(struct strategy *strategy) {
   const struct settings *settings = strategy->settings;
   const int64_t shards = settings->shards ?: 1, own = (settings->shard ?: 1) - 1;
   turns_deal(&strategy->turns, &strategy->pool, own + 1, shards);
+  pairs_add_foreign(&strategy->rounds.coverage.tried.pairs, own + 1, shards);
   bool is_dealt[STRATEGY_EPISODES];
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
     struct episode_faults found;
-    is_dealt[i] = !episodes[i].is_of_named && (i > 0 || strategy->pacing.failover_ns > 0) &&
+    is_dealt[i] = !episodes[i].is_of_named && episodes[i].rounds != MIXED_ROUNDS &&
+                  (i > 0 || strategy->pacing.failover_ns > 0) &&
                   episode_find_faults(strategy, &episodes[i], VARIATION_NONE, &found);
   }
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
@@ -381,32 +406,42 @@ static bool is_available(const struct strategy *strategy, enum variation variati
          strategy->variations[variation] == VARIATION_WORKS;
 }
 
-static void vary(const struct strategy *strategy, struct random *random, struct planned_run *run) {
-  static const enum variation sizes[5] = {VARIATION_ONE_NODE, VARIATION_OTHER_SIZE};
+enum variation strategy_draw_load(struct random *random) {
   static const enum variation loads[6] = {VARIATION_FEW_CLIENTS, VARIATION_MANY_CLIENTS,
                                           VARIATION_SHORT_TIMEOUT, VARIATION_LONG_TIMEOUT};
-  const struct episode *episode = &episodes[run->episode];
-  const bool is_first = is_first_run(strategy, run->episode);
-  enum variation size = is_first ? VARIATION_NONE : sizes[random_below(random, ARRAY_SIZE(sizes))];
-  enum variation load = is_first ? VARIATION_NONE : loads[random_below(random, ARRAY_SIZE(loads))];
-  if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
-    *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
+  return loads[random_below(random, ARRAY_SIZE(loads))];
+}
+
+void strategy_vary_load(const struct strategy *strategy, enum variation load, struct planned_run *run) {
   /* Fast time is a heavy load and a short timeout in itself. Both still get their trials. */
   if (run->settings.speed > 1 && !strategy->speeds.is_given && variation_needs_trial(load) &&
       strategy->variations[load] != VARIATION_UNTRIED)
-    load = VARIATION_NONE;
-  struct episode_faults found;
-  if (run->turns == 0 && is_available(strategy, size) &&
-      episode_find_faults(strategy, episode, size, &found) && variation_apply(size, &run->settings))
-    run->size = size;
+    return;
+  if (run->turns != 0 && strategy->variations[load] == VARIATION_UNTRIED) /* The turns wait for no trial. */
+    return;
   /* The trials were made one by one, so two variations that needed one are not combined. */
   if (is_available(strategy, load) && !(run->size != VARIATION_NONE && variation_needs_trial(load)) &&
       variation_apply(load, &run->settings))
     run->load = load;
 }
 
+static void vary(const struct strategy *strategy, struct random *random, struct planned_run *run) {
+  static const enum variation sizes[5] = {VARIATION_ONE_NODE, VARIATION_OTHER_SIZE};
+  const struct episode *episode = &episodes[run->episode];
+  const bool is_first = is_first_run(strategy, run->episode);
+  enum variation size = is_first ? VARIATION_NONE : sizes[random_below(random, ARRAY_SIZE(sizes))];
+  enum variation load = is_first ? VARIATION_NONE : strategy_draw_load(random);
+  if (episode->suits != VARIATION_NONE && (is_first || random_chance(random, 0.7)))
+    *(variation_is_of_size(episode->suits) ? &size : &load) = episode->suits;
+  struct episode_faults found;
+  if (run->turns == 0 && is_available(strategy, size) &&
+      episode_find_faults(strategy, episode, size, &found) && variation_apply(size, &run->settings))
+    run->size = size;
+  strategy_vary_load(strategy, load, run);
+}
+
 /* The default rate of a target such as --s3 limits the cost, so it stays. */
-static void set_rate(struct settings *settings, double rate) {
+void strategy_set_rate(struct settings *settings, double rate) {
   if (!settings->given.rate && settings->rate == 0 && rate > 0)
     settings->rate = fmax(rate, ceil(10 * (double)settings->floor / ((double)settings->time_ns / 1e9)));
 }
@@ -431,7 +466,8 @@ int64_t strategy_sufficient_budget_ns(const struct strategy *strategy) {
 static void take_turns(const struct strategy *strategy, int64_t left_ns, struct planned_run *run) {
   const int64_t waiting = __builtin_popcount(turns_next(&strategy->turns, &strategy->pool, KINDS_MAX)),
                 runs = strategy->jobs * (left_ns / usual_run_ns(strategy) + 1),
-                usable_runs = MAX(2 * runs / 3, 1), fitting = MAX(left_ns / scaled_ns(strategy, TURN_MS), 1);
+                usable_runs = MAX(2 * runs / 3, 1),
+                fitting = MAX(left_ns / strategy_scaled_ns(strategy, TURN_MS), 1);
   const int64_t shared = MIN((waiting + usable_runs - 1) / usable_runs, MIN(fitting, TURNS_SHARED_MAX));
   run->turns = turns_next(&strategy->turns, &strategy->pool, (size_t)shared);
   run->is_hurried = run->turns != 0 && runs < 3 * waiting;
@@ -488,8 +524,15 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
       run->turns == 0 && !goal_needs_probe(&state->goal) && !is_first_run(strategy, run->episode);
   settings->speed = speeds_choose(&strategy->speeds, run->episode, settings, may_be_slow);
   /* The first run of a workload and a replacement show whether the system works as it is described. */
-  if (strategy->runs > 0 && !is_new_workload && !state->needs_replacement && !run->is_hurried &&
-      !goal_needs_probe(&state->goal) && !episodes[run->episode].is_of_named)
+  const bool may_vary = strategy->runs > 0 && !is_new_workload && !state->needs_replacement &&
+                        !run->is_hurried && !goal_needs_probe(&state->goal) &&
+                        !episodes[run->episode].is_of_named;
+  if (episodes[run->episode].rounds != NO_ROUNDS) {
+    if (round_run_plan(strategy, &random, left_ns, may_vary, run))
+      return true;
+    run->name = run->turns != 0 ? "turn" : SWARM;
+  }
+  if (may_vary)
     vary(strategy, &random, run);
 
   /* Some bugs need a long fault or much data, whatever the situations say. */
@@ -498,33 +541,29 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   while (state->spent_ns >= strategy->time_ns * length * stretch &&
          length * stretch * STRETCH_STEP <= STRETCH_MAX && random_chance(&random, 0.25))
     stretch *= STRETCH_STEP;
-  /* A replay at the true rate may have to follow, which should not take more than twice the budget. */
-  const int64_t share_ns = MIN(settings->search_ns / RUNS_MIN, 2 * settings->search_ns / settings->speed);
   int64_t wanted_ns = strategy->time_ns * length * MAX(stretch, weight_of(run));
-  if (run->has_crash_points && length > 1 && wanted_ns < scaled_ns(strategy, POINTS_MS))
-    wanted_ns = scaled_ns(strategy, POINTS_MS);
+  if (run->has_crash_points && length > 1 && wanted_ns < strategy_scaled_ns(strategy, POINTS_MS))
+    wanted_ns = strategy_scaled_ns(strategy, POINTS_MS);
   const int64_t least_ns =
-      MAX(strategy->time_ns, __builtin_popcount(run->turns) * scaled_ns(strategy, TURN_MS));
+      MAX(strategy->time_ns, __builtin_popcount(run->turns) * strategy_scaled_ns(strategy, TURN_MS));
   if (!pacing_has_fixed_load(settings))
-    settings->time_ns = load_between(least_ns, wanted_ns, share_ns < left_ns ? share_ns : left_ns);
+    settings->time_ns = load_between(least_ns, wanted_ns, strategy_longest_load_ns(settings, left_ns));
 
   set_faults(strategy, &random, stretch, left_ns, run);
-  const bool is_peak = episodes[run->episode].rate == PEAK_RATE;
-  double rate = episodes[run->episode].rate == FULL_RATE || is_peak || is_new_workload
+  double rate = episodes[run->episode].rate == FULL_RATE || is_new_workload
                     ? 0
                     : rates[random_below(&random, ARRAY_SIZE(rates))];
   if (episodes[run->episode].rate == LOW_RATE)
     rate = SLOW_RATE * (double)(state->spent_ns == 0 ? 1 : 1 + random_below(&random, 3));
   if (run->load == VARIATION_MANY_CLIENTS) /* Idle clients keep asking while others wait for a response. */
     rate = 1000;
-  else if (rate == 0 &&
-           ((settings->time_ns > strategy->time_ns && !is_peak) ||
-            (!pacing_has_fixed_load(settings) && settings->time_ns > 4 * scaled_ns(strategy, LOAD_MS))))
+  else if (rate == 0 && (settings->time_ns > strategy->time_ns ||
+                         (!pacing_has_fixed_load(settings) &&
+                          settings->time_ns > 4 * strategy_scaled_ns(strategy, LOAD_MS))))
     rate = LONG_RUN_RATE;
-  if (settings->speed > 1 && !is_peak && episodes[run->episode].rate != FULL_RATE &&
-      (rate == 0 || rate > FAST_RATE))
+  if (settings->speed > 1 && episodes[run->episode].rate != FULL_RATE && (rate == 0 || rate > FAST_RATE))
     rate = FAST_RATE;
-  set_rate(settings, rate);
+  strategy_set_rate(settings, rate);
   return true;
 }
 
@@ -534,7 +573,7 @@ struct settings strategy_trial(const struct strategy *strategy, enum variation v
   assert(applies);
   rotation_choose(&strategy->rotation, 0, &settings);
   settings.seed = seed;
-  settings.time_ns = load_between(0, scaled_ns(strategy, TRIAL_MS), strategy->time_ns);
+  settings.time_ns = load_between(0, strategy_scaled_ns(strategy, TRIAL_MS), strategy->time_ns);
   settings.floor /= 10;
   return settings;
 }
@@ -545,7 +584,7 @@ struct settings strategy_speed_trial(const struct strategy *strategy, int64_t sp
     rotation_apply(&strategy->rotation, i, &settings);
   settings.speed = speed;
   settings.lead_ns = TRIAL_LEAD_NS;
-  set_rate(&settings, FAST_RATE);
+  strategy_set_rate(&settings, FAST_RATE);
   return settings;
 }
 
@@ -556,6 +595,7 @@ void strategy_reserve(struct strategy *strategy, const struct planned_run *run) 
   strategy->runs++;
   strategy->turns.running |= run->turns;
   speeds_reserve(&strategy->speeds, run->episode, &run->settings);
+  round_run_reserve(strategy, run);
   strategy->rarities.repeated_ns += run->rarity ? run->settings.time_ns : 0;
   rotation_count(&strategy->rotation, run->episode, &run->settings, 1);
 }
@@ -586,6 +626,7 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
       run->is_measurement && has_missed(result, "failover") ? kinds_named("partition") : 0;
   turns_record(&strategy->turns, &strategy->pool, run->turns & ~repeated, &run->settings, result);
   rarities_record(&strategy->rarities, run, result);
+  round_run_record(strategy, run, result, is_conclusive);
   strategy->pacing.has_waited_in_vain |=
       repeated == 0 && document_integer(json_object_get(result, "evidence"), "awaited_failover_ms", 0) > 0;
   speeds_record(&strategy->speeds, run->episode, &run->settings, result, is_conclusive);
@@ -601,7 +642,7 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   /* A turn has its own second try. */
   state->needs_replacement = is_doubt && state->inconclusive_in_row == 1 && run->turns == 0;
   if (exit_code == EXIT_UNKNOWN && !pacing_has_fixed_load(settings) &&
-      strategy->time_ns < 4 * scaled_ns(strategy, LOAD_MS) &&
+      strategy->time_ns < 4 * strategy_scaled_ns(strategy, LOAD_MS) &&
       (has_missed(result, "operations") || has_missed(result, "writes")))
     strategy->time_ns =
         load_between(strategy->time_ns, 2 * strategy->time_ns, settings->search_ns / RUNS_MIN);

@@ -1,7 +1,7 @@
 /* strategy.h: chooses the settings of each run of a search, from its seed and the earlier results. Does no
  * I/O.
  *
- * A run repeats one episode, or has a swarm of faults. Unlike the
+ * A run has rounds (rounds/runs.h), repeats another episode, or has a swarm of faults. Unlike the
  * simulator's episodes, these are flags of `assay run`: the election timeout of a real system is unknown, and
  * random faults wait until it serves again. */
 #ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_STRATEGY_H
@@ -11,6 +11,7 @@
 #include "harness/campaign/search/pool.h"
 #include "harness/campaign/search/rarities.h"
 #include "harness/campaign/search/rotation.h"
+#include "harness/campaign/search/rounds/runs.h"
 #include "harness/campaign/search/speeds.h"
 #include "harness/campaign/search/turns.h"
 #include "harness/campaign/search/variations.h"
@@ -25,6 +26,7 @@ struct strategy {
   struct speeds speeds;
   struct turns turns;
   struct rarities rarities;
+  struct round_runs rounds;
   struct episode_state {
     int64_t spent_ns;   /* The sum of its loads; inconclusive ones count several times */
     int64_t running_ns; /* Likewise, of those that have not ended */
@@ -59,7 +61,7 @@ struct strategy {
   bool has_power_finding; /* A power loss has caused a violation. */
 };
 
-/* One run. Its settings point into `faults`, `pace` and `follow_ups`. */
+/* One run. Its settings point into `faults`, `pace`, `follow_ups` and `rounds`. */
 struct planned_run {
   struct settings settings;
   size_t episode;
@@ -70,7 +72,8 @@ struct planned_run {
   bool is_hurried;     /* The time is too short for the usual length of its episode, and for trials. */
   const char *rarity;  /* The rare assertion for which it repeats another run, or NULL */
   enum variation size, load;
-  struct bytes faults, pace, follow_ups;
+  unsigned round_settings; /* As in struct round_space, if it has rounds */
+  struct bytes faults, pace, follow_ups, rounds;
 };
 
 void strategy_init(struct strategy *strategy, const struct settings *settings);

@@ -109,6 +109,7 @@ static json_t *finding_json(const struct search *search, const struct finding *f
   if (strcmp(finding->episode, EPISODE_SHRINKING) == 0) /* Its own command names a temporary schedule. */
     json_object_set(object, "command", json_object_get(object, "replay"));
   json_object_set_new(object, "injected", injected_json(finding));
+  json_object_set(object, "rounds", finding->rounds);
   json_object_set_new(object, "episode", json_string(finding->episode));
   json_object_set_new(object, "found_after_seconds", json_real((double)finding->found_ns / 1e9));
   json_object_set(object, "shrunk", finding->shrunk ?: json_null());
@@ -176,16 +177,21 @@ static json_t *episodes_json(const struct strategy *strategy) {
   json_t *rows = json_object();
   for (size_t i = 0; i < STRATEGY_EPISODES; i++) {
     const struct episode_state *state = &strategy->episodes[i];
-    const json_t *namesake = json_object_get(rows, episodes[i].name);
     if (state->covered_ns + state->guide_ns > 0)
-      json_object_set_new(
-          rows, episodes[i].name,
-          json_pack("{s:f, s:f}", "seconds",
-                    document_number(namesake, "seconds", 0) + (double)state->covered_ns / 1e9,
-                    "guide_seconds",
-                    document_number(namesake, "guide_seconds", 0) + (double)state->guide_ns / 1e9));
+      json_object_set_new(rows, episodes[i].name,
+                          json_pack("{s:f, s:f}", "seconds", (double)state->covered_ns / 1e9, "guide_seconds",
+                                    (double)state->guide_ns / 1e9));
   }
   return rows;
+}
+
+/* A merge does not know the system, so it relies on what its shards have counted. */
+static json_t *rounds_json(const struct search *search) {
+  const struct round_coverage *coverage = &search->strategy.rounds.coverage;
+  if (search->is_merged || coverage->played == 0)
+    return round_coverage_json(coverage, NULL);
+  const struct pairs possible = round_runs_possible_pairs(&search->strategy);
+  return round_coverage_json(coverage, &possible);
 }
 
 static json_t *passed_variations_json(const struct strategy *strategy) {
@@ -325,8 +331,20 @@ static void append_counts(const struct search *search, struct bytes *text) {
     bytes_append_format(text, " Known log errors with several messages: %zu.", broad);
 }
 
+static void append_rounds(const json_t *rounds, struct bytes *text) {
+  const int64_t absence_ms = document_integer(rounds, "longest_absence_ms", 0);
+  char absence[COUNT_TEXT_SIZE];
+  if (rounds)
+    bytes_append_format(text, " %s covered %" PRId64 " of %" PRId64 " pairs.",
+                        quantity_of(document_integer(rounds, "played", 0), "round").text,
+                        document_integer(rounds, "pairs", 0), document_integer(rounds, "pairs_possible", 0));
+  if (absence_ms > 0 && !json_object_get(rounds, "snapshot_ms"))
+    bytes_append_format(text, " No node was seen to need a snapshot, after absences of up to %s.",
+                        duration_text(absence_ms * NS_PER_MS, absence));
+}
+
 /* Appends what a reader of a pass must know. */
-static void append_notes(const struct search *search, struct bytes *text) {
+static void append_notes(const struct search *search, const json_t *rounds, struct bytes *text) {
   const struct fault_pool *pool = &search->strategy.pool;
   const struct series *series = &search->series;
   const unsigned allowed = kinds_of(pool, NULL, pool_is_allowed),
@@ -344,6 +362,7 @@ static void append_notes(const struct search *search, struct bytes *text) {
   json_decref(remarks);
   if (missed > 0)
     bytes_append_format(text, " %zu of %zu faults took effect.", used, used + missed);
+  append_rounds(rounds, text);
   append_kinds("Cannot be injected", allowed & ~usable & ~injected & search->strategy.turns.asked, text);
   if ((allowed | injected) == 0)
     bytes_append_format(text, " The search had no faults.");
@@ -400,14 +419,14 @@ static void add_state(const struct search *search, json_t *doubt, json_t *summar
 json_t *search_summary(const struct search *search) {
   const struct fault_pool *pool = &search->strategy.pool;
   const struct pool_subset excluded = pool_select(pool, "all", is_excluded);
-  json_t *situations = situations_json(search), *doubt = doubt_json(search);
+  json_t *situations = situations_json(search), *doubt = doubt_json(search), *rounds = rounds_json(search);
   struct bytes sentence = {0}, list = {0};
   append_counts(search, &sentence);
   const char *verdict = decide(search, doubt, situations, &sentence);
   if (findings_count_new(&search->findings) > 0)
     verdict = "invalid";
   else if (search->series.done > search->inconclusive)
-    append_notes(search, &sentence);
+    append_notes(search, rounds, &sentence);
   pool_append_list(pool, &excluded, &list);
   json_t *summary = series_json(&search->series, "");
   if (mounts_have_workloads(search->settings)) {
@@ -430,6 +449,7 @@ json_t *search_summary(const struct search *search) {
                                 (double)search->shrinking_ns / 1e9));
   if (search->series.done > search->inconclusive)
     json_object_set_new(summary, "advice", advice_json(search, situations));
+  json_object_set_new(summary, "rounds", rounds);
   json_object_set(summary, "faults_unavailable", search->unavailable);
   if (search->strategy.pacing.failover_ns > 0)
     document_set(summary, "failover_ms", search->strategy.pacing.failover_ns / NS_PER_MS);

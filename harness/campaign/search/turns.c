@@ -62,6 +62,10 @@ static size_t index_of(unsigned kind) {
   return (size_t)__builtin_ctz(kind);
 }
 
+bool turns_have_begun(const struct turns *turns, unsigned kind) {
+  return turns->tries[index_of(kind)] > 0;
+}
+
 bool turns_are_used_up(const struct turns *turns, unsigned kind) {
   return turns->tries[index_of(kind)] >= TURN_TRIES;
 }

@@ -38,6 +38,8 @@ struct pool_subset turns_faults(const struct fault_pool *pool, unsigned kinds);
 /* Returns the first `count` kinds that await a turn, or fewer if there are not as many. */
 unsigned turns_next(const struct turns *turns, const struct fault_pool *pool, size_t count);
 
+/* Returns true if the kind has had a turn. */
+bool turns_have_begun(const struct turns *turns, unsigned kind);
 /* Returns true if the kind has had all its turns. */
 bool turns_are_used_up(const struct turns *turns, unsigned kind);
 

@@ -6,7 +6,9 @@
 
 #include "harness/campaign/jobs/overload.h"
 #include "harness/campaign/replay/shrink_schedule.h"
+#include "harness/campaign/replay/violation_time.h"
 #include "harness/campaign/search/internal.h"
+#include "harness/report/rounds.h"
 #include "harness/run/runner/runner.h"
 #include "harness/store/store.h"
 
@@ -113,6 +115,22 @@ void search_note_hiding(struct search *search) {
   }
 }
 
+/* Returns the lines for the rounds that led up to the violation, or NULL. */
+static json_t *describe_rounds(json_t *violation) {
+  struct replayed replayed = {.run = xstrdup(document_string(violation, "run", "")),
+                              .violation = json_incref(violation)};
+  replayed.schedule = document_read_in(replayed.run, "schedule.json", NULL);
+  replayed.parameters = document_read_in(replayed.run, "test.json", NULL);
+  json_t *lines = rounds_lines(replayed.schedule, INT64_MAX);
+  if (lines) { /* Only then is it worth reading the history. */
+    const struct violation_time time = violation_time_of(&replayed);
+    json_decref(lines);
+    lines = rounds_lines(replayed.schedule, time.first_ms ?: time.shown_ms ?: INT64_MAX);
+  }
+  replayed_close(&replayed);
+  return lines;
+}
+
 bool search_add_violations(struct search *search, const json_t *result, unsigned exempt,
                            const char *episode) {
   json_t *violations = class_split(result, exempt), *counted = json_object(), *violation;
@@ -131,12 +149,14 @@ bool search_add_violations(struct search *search, const json_t *result, unsigned
     }
     if (shrinking && (cover || strcmp(key.class.text, shrinking->key.class.text) == 0))
       continue;
-    const struct finding *added =
+    struct finding *added =
         findings_add(&search->findings, (struct finding){key, .document = json_incref(violation),
                                                          .rank = rank, .episode = episode,
                                                          .found_ns = time_monotonic_ns() - search->began_ns});
     const struct finding *leader = added->leader;
     has_new |= leader == added;
+    if (leader == added)
+      added->rounds = describe_rounds(violation);
     keeps |= leader == added || leader->runs <= RUNS_KEPT;
     fprintf(search->series.out, "  %s %s (%s)%s\n", leader->known ? "known   " : "new     ",
             shown(leader->key.class.text), kinds_text(leader->key.kinds).text,
@@ -198,6 +218,7 @@ static void shrink(struct search *search, struct finding *finding, int64_t budge
                                                        .is_own = true},
                                            .tries = 2,
                                            .budget_ns = budget_ns,
+                                           .overhead_ns = finding->key.crash ? 0 : search->overhead_ns,
                                            .json = search->settings->json,
                                            .violation = finding->document,
                                            .output = finding->rank > 0 ? output.text : NULL,
@@ -222,8 +243,11 @@ static void shrink(struct search *search, struct finding *finding, int64_t budge
 
   const char *path = document_string(finding->shrunk, "schedule", NULL);
   json_t *schedule = path ? document_read(path, NULL) : NULL, *faults = json_object_get(schedule, "faults");
-  if (faults)
+  if (faults) {
     narrow(finding, faults);
+    json_decref(finding->rounds);
+    finding->rounds = rounds_lines(schedule, INT64_MAX);
+  }
   json_decref(schedule);
   findings_regroup(&search->findings);
 }

@@ -6,6 +6,7 @@
 
 #include "harness/common/document.h"
 #include "histories/histories.h"
+#include "nemesis/schedule/rounds/round.h"
 
 json_t *availability_survey(struct cluster *cluster) {
   json_t *unavailable = json_object();
@@ -54,6 +55,19 @@ unsigned availability_pace_needs(const struct nemesis_options *options) {
     needs |= fault_list_needs(without_swarm(words.items[i]), 0);
   words_free(&words);
   return needs;
+}
+
+/* A simulated disk shows compactions, but slows the load, and a system without disk faults may not suit it.
+ */
+unsigned availability_round_needs(const struct nemesis_options *options) {
+  struct round_plan plan;
+  if (!options->rounds || round_plan_parse(options->rounds, &plan, NULL) != 0)
+    return 0;
+  bool watches = (fault_list_needs(options->families, 0) & CAPABILITY_BIT(CAN_DISK)) &&
+                 round_plan_awaits_snapshots(&plan);
+  for (size_t i = 0; i < plan.count; i++)
+    watches |= plan.rounds[i].of[ROUND_END] == END_SNAPSHOT;
+  return watches ? CAPABILITY_BIT(CAN_DISK) | CAPABILITY_BIT(CAN_PLACES) : 0;
 }
 
 struct fault_set {

@@ -17,6 +17,8 @@ void availability_split(const char *list, struct words *words);
 
 /* Returns the CAPABILITY_BITs that the faults of --fault-every need. */
 unsigned availability_pace_needs(const struct nemesis_options *options);
+/* Returns the CAPABILITY_BITs with which rounds see that a node needs a snapshot. */
+unsigned availability_round_needs(const struct nemesis_options *options);
 
 struct availability {
   /* JSON array of the required faults that cannot be injected, each in the form of a "skipped" event

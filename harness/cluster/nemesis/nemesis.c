@@ -211,7 +211,8 @@ static int check(struct nemesis_settings *settings, struct error *error) {
   /* The schedule is not checked here: the owner reports an unreadable one as an event. */
   const struct nemesis_options random_faults = {.families = settings->nemesis.families,
                                                 .paces = settings->nemesis.paces,
-                                                .follow_ups = settings->nemesis.follow_ups};
+                                                .follow_ups = settings->nemesis.follow_ups,
+                                                .rounds = settings->nemesis.rounds};
   const struct cluster_settings *cluster = &settings->cluster;
   return status == 0 ? nemesis_check_roles(cluster->system, (size_t)cluster->nodes, &random_faults, error)
                      : status;
@@ -251,6 +252,7 @@ int nemesis_command(int argc, char **argv) {
       PACE_FLAGS(&s.paces, &s.nemesis.interval_ns, &s.nemesis.duration_ns),
       COMMAND_FLAGS(&s.inject, &s.heal),
       SEQUEL_FLAGS(&s.nemesis.follow_ups, &s.nemesis.until_failover_ns),
+      ROUNDS_FLAG(&s.nemesis.rounds),
       HOLD_ISOLATED_FLAG(&s.nemesis.hold_isolated_ns),
       PLACE_FLAGS(&s.nemesis.places, &s.nemesis.synced_start),
       RUN_TIME_FLAGS(&s.speed, &s.lead_ns, &s.last_stop_ns),

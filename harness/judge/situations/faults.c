@@ -7,6 +7,7 @@
 #include "harness/judge/situations/internal.h"
 #include "harness/judge/verdict/requested.h"
 #include "harness/store/timeline/groups.h"
+#include "nemesis/schedule/rounds/round.h"
 #include "nemesis/schedule/schedule.h"
 
 #define FAULTS_LISTED_MAX 3
@@ -84,7 +85,11 @@ void count_faults(struct census *census) {
   for (size_t i = 0; i < timeline->fault_count; i++)
     if (is_idle_entry(&timeline->faults[i]))
       add_named_fault(census, timeline->faults[i].name, true);
-  requested_visit(settings, count_selected_fault, census);
+  /* With rounds, the list only says what is allowed. */
+  for (size_t i = 0; settings->rounds && i < timeline->fault_count; i++)
+    add_named_fault(census, timeline->faults[i].family, true);
+  if (!settings->rounds)
+    requested_visit(settings, count_selected_fault, census);
   for (size_t i = 0; i < timeline->fault_count; i++)
     if (timeline->faults[i].skipped && timeline->faults[i].work_began_ns != 0)
       count_named_fault(census, timeline->faults[i].name);
@@ -190,6 +195,39 @@ void count_follow_ups(struct census *census) {
   if (census->settings->follow_ups)
     census_add(census, (struct situation_row){count, 1},
                "no fault of --follow-up took effect; it needs random faults, and may need a longer --time");
+}
+
+void count_rounds(struct census *census) {
+  const json_t *events = census->evidence->timeline->rounds;
+  struct round_plan plan;
+  uint64_t begun = 0;
+  static_assert(ROUNDS_MAX <= 64, "each round has a bit");
+  if (!census->settings->rounds || round_plan_parse(census->settings->rounds, &plan, NULL) != 0)
+    return;
+  for (size_t i = 0; i < json_array_size(events); i++) {
+    const int64_t listed = document_integer(json_array_get(events, i), "listed", 0);
+    begun |= listed >= 1 && listed <= ROUNDS_MAX ? UINT64_C(1) << (listed - 1) : 0;
+  }
+  /* A search lists more rounds than may fit. */
+  const int64_t count = __builtin_popcountll(begun),
+                wanted = strict_allows(&census->settings->strict, "missed-faults") ? 1 : (int64_t)plan.count;
+  census_add(census, (struct situation_row){count, wanted, true, .code = "missed-faults"},
+             "only %" PRId64 " of the %zu rounds began; try a longer --time", count, plan.count);
+}
+
+void count_far_behind(struct census *census) {
+  const json_t *events = census->evidence->timeline->rounds;
+  struct round_plan plan = {0};
+  int64_t count = 0;
+  for (size_t i = 0; i < json_array_size(events); i++)
+    count += json_object_get(json_array_get(events, i), "snapshot_ms") != NULL;
+  if (census->settings->rounds)
+    round_plan_parse(census->settings->rounds, &plan, NULL);
+  if (count > 0 || round_plan_awaits_snapshots(&plan))
+    census_add(
+        census, (struct situation_row){count, 1},
+        "no absent node was seen to need a snapshot; try a longer round, a higher --rate or --speed, or "
+        "lower the system's threshold");
 }
 
 /* On a single node, any power loss hits all of them. */

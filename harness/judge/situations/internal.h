@@ -47,8 +47,8 @@ situation_counter count_assertions;
 
 /* faults.c */
 situation_counter count_faults, count_required_faults, count_failovers, count_fault_reads, count_fault_writes,
-    count_restart_reads, count_follow_ups, count_disk_data, count_crash_places, count_compactions,
-    count_torn_writes, count_torn_syncs, count_failed_sync_losses;
+    count_restart_reads, count_follow_ups, count_rounds, count_far_behind, count_disk_data,
+    count_crash_places, count_compactions, count_torn_writes, count_torn_syncs, count_failed_sync_losses;
 
 /* recorded.c */
 situation_counter count_recorded_writes, count_recorded_reads, count_recorded_results,

@@ -149,6 +149,20 @@ static void add_disk_warning(json_t *result, const struct timeline *timeline) {
   }
 }
 
+static json_t *rounds_json(const struct timeline *timeline) {
+  json_t *rows = json_array(), *event;
+  size_t i;
+  json_array_foreach(timeline->rounds, i, event) {
+    const int64_t began_ns = document_integer(event, "began_ns", 0);
+    json_array_append_new(
+        rows, json_pack("{s:O?, s:I, s:I, s:O*}", "round", json_object_get(event, "round"), "at_ms",
+                        (json_int_t)((began_ns - timeline->load_began_ns) / NS_PER_MS), "for_ms",
+                        (json_int_t)((document_integer(event, "time_ns", 0) - began_ns) / NS_PER_MS),
+                        "snapshot_ms", json_object_get(event, "snapshot_ms")));
+  }
+  return rows;
+}
+
 static void add_timeline(json_t *result, const struct run_evidence *evidence) {
   const struct timeline *timeline = evidence->timeline;
   json_object_set_new(result, "faults", faults_json(timeline));
@@ -158,6 +172,8 @@ static void add_timeline(json_t *result, const struct run_evidence *evidence) {
   const int64_t overtime_ns = timeline->load_ended_ns - timeline->load_began_ns - evidence->settings->time_ns;
   if (timeline->had_overtime && overtime_ns > 0)
     document_set(result, "overtime_ms", overtime_ns / NS_PER_MS);
+  if (timeline->rounds)
+    json_object_set_new(result, "rounds", rounds_json(timeline));
   document_set(result, "elections", timeline->elections);
   document_set(result, "longest_without_primary_ms", timeline->longest_without_primary_ns / NS_PER_MS);
   json_object_set_new(result, "live", timeline->liveness_known ? json_boolean(timeline->live) : json_null());

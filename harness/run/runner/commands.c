@@ -43,6 +43,7 @@ void command_of_nemesis(struct words *words, const struct runner_plan *plan) {
       PLACE_FLAGS(&resolved.places, &resolved.synced_start),
       RUN_TIME_FLAGS(&resolved.speed, &resolved.lead_ns, &resolved.last_stop_ns),
       COMMAND_FLAGS(&resolved.inject, &resolved.heal),
+      ROUNDS_FLAG(&resolved.rounds),
       SEQUEL_FLAGS(&resolved.follow_ups, &resolved.until_failover_ns),
       PACE_FLAGS(&resolved.paces, &resolved.fault_interval_ns, &resolved.fault_duration_ns)};
   program_add_own(words, "assay", "nemesis");

@@ -4,6 +4,7 @@
 
 #include <uv.h>
 
+#include "base/machine.h"
 #include "harness/common/live.h"
 #include "harness/run/runner/inspector.h"
 #include "harness/run/runner/recovery.h"
@@ -48,6 +49,10 @@ struct runner_client {
 struct runner_crowd {
   int64_t comparing_ns; /* When the comparison of the replicas began, or 0 */
   bool has_compared_alone;
+  /* During the comparison: the last sample of the processors, and the last one that had none to spare */
+  struct processor_ticks ticks;
+  int64_t sampled_ns, busy_ns;
+  bool has_been_idle;             /* For a whole period, late in the comparison */
   int64_t running_ns, present_ns; /* when one was last seen running, and running or waiting; 0 if never */
   bool is_waiting;
 };

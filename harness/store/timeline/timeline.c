@@ -311,6 +311,8 @@ static void take(struct timeline *timeline, json_t *event) {
     collect(&timeline->client_exits, event);
   else if (strcmp(kind, "cold-lock") == 0)
     collect(&timeline->cold_locks, event);
+  else if (strcmp(kind, "round") == 0)
+    collect(&timeline->rounds, event);
   else if (strcmp(kind, "overtime") == 0)
     timeline->had_overtime = true;
   else if (strcmp(kind, "asked") == 0 && !timeline->asked)
@@ -533,6 +535,7 @@ void timeline_free(struct timeline *timeline) {
   json_decref(timeline->true_rate);
   json_decref(timeline->unavailable);
   json_decref(timeline->asked);
+  json_decref(timeline->rounds);
   json_decref(timeline->cold_locks);
   json_decref(timeline->followers);
   *timeline = (struct timeline){0};

@@ -153,6 +153,7 @@ struct timeline {
   json_t *client_exits; /* The events of clients that died on a request, or NULL */
   json_t *unavailable;  /* {FAULT: reason} for requested faults that cannot be injected; may be NULL */
   json_t *asked;        /* The names of the faults that had to take effect; may be NULL */
+  json_t *rounds;       /* The events that ended the rounds of --rounds, or NULL */
   json_t *cold_locks;   /* The events of workloads/cold_lock.h, or NULL */
   json_t *followers;    /* {NODE: whether it followed the others again} (run/runner/rejoin.h); may be NULL */
   size_t event_count;

@@ -10,6 +10,8 @@
  * numbers. */
 static size_t relabel(const struct planned_fault *entry, const struct facts *facts, size_t node) {
   const size_t initial_members = facts->initial_members ? facts->initial_members : facts->nodes;
+  if (entry->round != 0)
+    return facts->renamed ? facts->renamed[node] : node;
   if (entry->primary < 0 || facts->primary < 0 || (size_t)entry->primary >= initial_members ||
       (size_t)facts->primary >= initial_members || node >= initial_members)
     return node;

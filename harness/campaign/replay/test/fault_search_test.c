@@ -28,7 +28,8 @@ static void run(void *context, const struct candidate *candidate, struct recurre
   tally->recurred += hit;
 }
 
-static bool is_over(void *context, bool wants_reserve) {
+static bool is_over(void *context, const struct candidate *candidate, bool wants_reserve) {
+  (void)candidate;
   const struct bug *bug = context;
   return bug->runs_max > 0 && bug->runs >= (wants_reserve ? bug->runs_max * 2 / 3 : bug->runs_max);
 }
@@ -105,4 +106,30 @@ Test(fault_search, a_small_budget_reaches_the_recorded_schedule_and_measures_it)
   cr_assert(search.best && search.best->repeats == 0 && search.is_cut_short);
   cr_expect_eq(search.best->measured.recurred, 3);
   fault_search_free(&search);
+}
+
+/* The first fault lasts through all rounds, which have two or three faults. */
+static const int64_t rounds[FAULTS] = {0, 1, 1, 2, 2, 2, 4, 4, 5, 5, 6, 6};
+static bool has_split_round;
+
+static void run_rounds(void *context, const struct candidate *candidate, struct recurrence *tally) {
+  const struct bug *bug = context;
+  for (size_t i = 1; i < FAULTS && bug->runs < 3; i++)
+    has_split_round |= rounds[i] == rounds[i - 1] && candidate->set[i] != candidate->set[i - 1];
+  run(context, candidate, tally);
+}
+
+Test(fault_search, whole_rounds_go_before_single_faults) {
+  static const char *const names[FAULTS] = {"a", "b", "c", "b", "c", "b", "c", "b", "c", "b", "c", "b"};
+  for (size_t first = 1; first + 3 < FAULTS; first++) {
+    struct bug bug = {.percent = 100};
+    bug.needs[0] = first % 2;
+    bug.needs[first] = bug.needs[first + 3] = true;
+    struct fault_search search = {.count = FAULTS, .suspects = FAULTS, .names = names, .rounds = rounds,
+                                  .tries = 2, .run = run_rounds, .is_over = is_over, .context = &bug};
+    fault_search_run(&search);
+    cr_assert(search.best && !has_split_round, "from %zu", first);
+    cr_assert_arr_eq(search.best->set, bug.needs, FAULTS, "from %zu", first);
+    fault_search_free(&search);
+  }
 }
