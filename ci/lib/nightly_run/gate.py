@@ -54,6 +54,7 @@ def planned_jobs() -> list[Job]:
         *jobs.canaries(SEED),
         *master_jobs(LOAD_SECONDS, SEEDS),
         jobs.crash_points(SEED, 300),
+        *jobs.searches(SEED, 300),
         *journal,
         Job("tests/quick", 300, f"{SCRIPTS}/test"),
         Job("tests/docs", 300, f"{SCRIPTS}/check own-docs"),

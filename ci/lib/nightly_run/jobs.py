@@ -31,6 +31,7 @@ SAFE_FENCES = {  # fence: further flags. `look` is safe only without the fault s
     "slots": "",
     "look": " --faults network,process,disk,clock,snapshot,zookeeper,store-slow,store-hang,store-error,store-full",
 }
+JOURNALS = ("raft", "shared")
 CANARIES = ("local-reads", "early-ack", "no-fsync")
 CHECK_SECONDS = {"lint": 1200, "docs": 400, "bugs": 600, "asan": 3000, "asan-search": 900, "tsan": 600, "fuzz": 1000,
                  "packages": 600}
@@ -110,6 +111,13 @@ def crash_points(seed: int, seconds: int) -> Job:
     command = (f"{ASSAY} run --time {seconds}s --nemesis crash-point --fault-duration 1s --rate 2000 --require compaction"
                f" --seed {seed}")
     return Job(f"run/mixed/crash-point/{seed}", seconds + RUN_OVERHEAD_SECONDS, command)
+
+
+def searches(seed: int, seconds: int) -> list[Job]:
+    """Searches the master with each journal, as a team searches its own system: half of the time goes to rounds."""
+    return [Job(f"search/{journal}/{seed}", seconds + RUN_OVERHEAD_SECONDS,
+                f"{ASSAY} run --for {seconds}s --journal {journal} --seed {seed * 1000}")
+            for journal in JOURNALS]
 
 
 def regression_schedules(seed: int) -> list[Job]:

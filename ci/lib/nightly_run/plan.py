@@ -8,6 +8,7 @@ from .jobs import Job, total_seconds
 from .options import Options
 
 FIRST_RUNS = 9  # enough to cover every fault mix and every workload
+SEARCH_SECONDS_MIN = 240  # enough for each kind of fault to take effect
 
 # The patterns of --only have bash's syntax, including forms such as !(tests/*) that fnmatch does not support.
 PRINT_MATCHING_NAMES = 'while read -r name; do for pattern; do [[ $name != $pattern ]] || echo "$name"; done; done'
@@ -35,6 +36,7 @@ def all_jobs(options: Options, seed: int) -> list[Job]:
     sample = jobs.mutants(seed, str(jobs.DEFAULT_MUTANTS))
     mutation = [jobs.DEFECTS] if options.mutants else [jobs.DEFECTS, *sample]
     focused = jobs.focused_runs(seed, load_seconds) + jobs.timed_shared_seeds(seed * 100000, seed * 100000 + 99999, budget // 60)
+    focused += jobs.searches(seed, max(SEARCH_SECONDS_MIN, budget // 20))
     if options.minutes >= 60:
         early += focused + mutation
         replaced += sample if options.mutants else []

@@ -92,6 +92,24 @@ def read_run(command: Finished) -> Record:
     return failed_exit(command, "no result, ") if result is None else run_record(result)
 
 
+def read_search(command: Finished) -> Record:
+    """The summary follows the results of the runs. The first new finding names the run that is packed."""
+    summary = last_record(command.stdout)
+    if summary is None or "episodes" not in summary:
+        return failed_exit(command, "no summary, ")
+    findings = [finding for finding in summary["findings"] if not finding["known"]]
+    lines = [summary["sentence"]]
+    for finding in findings:
+        lines += [f"{finding['title']}: {finding['sentence']}", *finding.get("rounds", []), finding["replay"]]
+    return {
+        "verdict": summary.get("verdict") or "failed",
+        "sentence": "\n".join(lines),
+        "faults": sum(fault["count"] for fault in summary["faults"]),
+        **({"run": findings[0]["run"]} if findings else {}),
+        **interruption(summary),
+    }
+
+
 def read_simulator(command: Finished) -> Record:
     totals = last_record(command.stdout)
     if totals is None:
@@ -230,6 +248,7 @@ def read_vm(command: Finished) -> Record:
 
 READERS: dict[str, Callable[[Finished], Record]] = {
     "run": read_run,
+    "search": read_search,
     "simulator": read_seeds,
     "seeds": read_seeds,
     "guided": read_guided,
@@ -258,7 +277,7 @@ def read_result(kind: str, command: Finished) -> Record:
 def find_violation(kind: str, outputs: list[Record]) -> Record | None:
     """Returns a record for the first violation among the objects that a job has printed or stored, however the job ended."""
     found = next((output for output in outputs if output.get("verdict") == "invalid"), None)
-    if found and kind in CLUSTER_KINDS:
+    if found and kind in (*CLUSTER_KINDS, "search") and "episodes" not in found:
         return run_record(found)
     if found and kind in SIMULATOR_KINDS:
         command = {"command": found["command"]} if found.get("command") else {}

@@ -111,7 +111,7 @@ class Runner:
     def extra_flags(self, job: Job) -> list[str]:
         """Returns the flags for output and parallelism, which are not needed to reproduce the job."""
         parallelism = ["--jobs", str(self.processors)] if self.processors else []
-        if job.kind in ("run", "canary") or job.name == "vm/vagrant":
+        if job.kind in ("run", "search", "canary") or job.name == "vm/vagrant":
             return ["--json", "--store", str(self.store)]
         if job.kind in SIMULATOR_KINDS:
             part = ["--part", str(self.part_file(job))] if job.kind == "seeds" else []
