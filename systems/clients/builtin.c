@@ -157,7 +157,7 @@ static void on_closed(struct tcp_stream *tcp) {
 }
 
 /* Closes the connection and schedules a reconnect. Sent mutations get an unknown outcome, and all other
- * requests fail, unless they are unsent and within the protocol's patience. */
+ * requests fail, unless they are unsent and within the protocol's limit for reconnecting. */
 static void drop_connection(struct client *client, const char *why) {
   struct connection *connection = client->connection;
   client->connection = NULL;
@@ -346,7 +346,7 @@ static void take_line(struct client *client, const char *line, size_t size) {
                                       .number = -1,
                                       .until_ns = now_ns + client->limit_ns,
                                       .patient_until_ns =
-                                          now_ns + MIN(client->protocol->patience_ns, client->limit_ns / 2)};
+                                          now_ns + MIN(client->protocol->reconnect_limit_ns, client->limit_ns / 2)};
   memcpy(pending->line, line, size);
   pending->line[size] = '\0';
   const bool understood = read_line(pending, size, &function);

@@ -47,7 +47,7 @@ struct protocol {
   unsigned at_once;   /* ASKED_BIT mask of the functions that may be sent before connection_ready() */
   /* How long a request waits for a connection that the node refuses. Without it, the refusals during an
    * election of ZooKeeper can outnumber the other results so far that a run is vacuous. */
-  int64_t patience_ns;
+  int64_t reconnect_limit_ns;
   /* Returns the size of the frame at `data`; see struct tcp_stream_kind. If NULL, data is passed on as it
    * arrives. */
   size_t (*measure)(const unsigned char *data, size_t size);

@@ -180,7 +180,7 @@ const struct protocol protocol_zookeeper = {.name = "zookeeper",
                                             .functions = ASKED_BIT(ASKED_WRITE) | ASKED_BIT(ASKED_READ) |
                                                          ASKED_BIT(ASKED_DELETE) | ASKED_BIT(ASKED_EXISTS) |
                                                          ASKED_BIT(ASKED_PRIMARY) | ASKED_BIT(ASKED_DIGEST),
-                                            .patience_ns = 800 * NS_PER_MS,
+                                            .reconnect_limit_ns = 800 * NS_PER_MS,
                                             .begin = begin,
                                             .measure = jute_frame,
                                             .received = received,

@@ -9,17 +9,17 @@ run() { "$assay" run --system ./fast --clients 8 --rate 400 --final 500ms --floo
 is() { [ "$1" = "$2" ] || fail "line ${BASH_LINENO[0]}: got '$1', not '$2'"; }
 
 # ---- Clients share the clock ----
-calm=(--speed 8 --time 2s --nemesis none)
-expect 0 '' run "${calm[@]}"
-CLIENT_CLOCK=raw expect 0 '' run "${calm[@]}"
-CLIENT_CLOCK=ticks expect 1 'Not linearizable' run "${calm[@]}" # Without that clock, the lease would be unsafe.
+faultless=(--speed 8 --time 2s --nemesis none)
+expect 0 '' run "${faultless[@]}"
+CLIENT_CLOCK=raw expect 0 '' run "${faultless[@]}"
+CLIENT_CLOCK=ticks expect 1 'Not linearizable' run "${faultless[@]}" # Without that clock, the lease would be unsafe.
 sed -i 's/^client  *exec/& env -u LD_PRELOAD/' fast/system
-CLIENT_CLOCK=raw expect 0 '' run "${calm[@]}"
+CLIENT_CLOCK=raw expect 0 '' run "${faultless[@]}"
 sed -i 's/env -u LD_PRELOAD//' fast/system
 
 # A system that need not survive pauses may rely on the speed of its machine.
 sed -i 's/,pause-one//' fast/system
-CLIENT_CLOCK=ticks expect 2 'faults do not include pauses' run "${calm[@]}"
+CLIENT_CLOCK=ticks expect 2 'faults do not include pauses' run "${faultless[@]}"
 sed -i 's/^faults.*/&,pause-one/' fast/system
 
 expect 64 'omit --speed, because the bound of stale:2s' run --speed 2 --consistency stale:2s
@@ -47,7 +47,7 @@ is "$(jq .speed "$(jq -r '.findings[0].run' store/search-fast.json)/test.json")"
 # The replay must let the node reach the same age, part of which passed before the load.
 EXITS=when-old expect 1 'confirmation at the true rate' run --for 1s --speed 8 --time 2s --nemesis none
 
-expect 0 '' run "${calm[@]}" --lead 1h
+expect 0 '' run "${faultless[@]}" --lead 1h
 is "$(($(grep -m 1 -E '^[0-9]+$' store/latest/nodes/n1/log) - $(date +%s) > 3000))" 1
 
 # ---- A search learns the speed, and a finding recurs at it ----
