@@ -342,11 +342,11 @@ static void take_line(struct client *client, const char *line, size_t size) {
   int function;
   const int64_t now_ns = time_monotonic_ns();
   /* Half of the limit leaves time to report the refusal instead of a timeout. */
-  *pending = (struct pending_request){.client = client,
-                                      .number = -1,
-                                      .until_ns = now_ns + client->limit_ns,
-                                      .patient_until_ns =
-                                          now_ns + MIN(client->protocol->reconnect_limit_ns, client->limit_ns / 2)};
+  *pending = (struct pending_request){
+      .client = client,
+      .number = -1,
+      .until_ns = now_ns + client->limit_ns,
+      .patient_until_ns = now_ns + MIN(client->protocol->reconnect_limit_ns, client->limit_ns / 2)};
   memcpy(pending->line, line, size);
   pending->line[size] = '\0';
   const bool understood = read_line(pending, size, &function);

@@ -23,28 +23,44 @@ static size_t role_of_rounds(const char *role, const struct facts *facts) {
   return 0;
 }
 
-/* `role` is NULL for a fault that hits the nodes of all roles. */
-static const struct fault *allowed_fault(const struct words *words, const char *name, const char *role,
-                                         const struct facts *facts) {
-  const struct fault *fault = name ? catalogue_find(name) : NULL, *selected[FAULTS_MAX];
-  for (size_t i = 0; fault && i < words->count && !fault_unsuitable(fault, facts, NULL); i++) {
-    const char *suffix = strchr(words->items[i], '@');
-    size_t count = 0;
+struct allowed {
+  const struct fault *faults[FAULTS_MAX];
+  size_t count;
+};
+
+/* Selects the faults of the words that have this role or none. `role` may be NULL. */
+static struct allowed allowed_for(const char *list, const char *role) {
+  struct words words = words_of_lists((const char *const[]){list, NULL});
+  struct bytes suited = {0};
+  struct allowed allowed = {0};
+  bytes_append_format(&suited, "none");
+  for (size_t i = 0; i < words.count; i++) {
+    const char *suffix = strchr(words.items[i], '@');
     if (!suffix || (role && strcmp(suffix + 1, role) == 0))
-      catalogue_select(words->items[i], selected, &count, NULL);
-    while (count > 0)
-      if (selected[--count] == fault)
-        return fault;
+      bytes_append_format(&suited, ",%s", words.items[i]);
   }
+  catalogue_select((const char *)suited.data, allowed.faults, &allowed.count, NULL);
+  bytes_free(&suited);
+  words_free(&words);
+  return allowed;
+}
+
+static const struct fault *find_usable(const struct allowed *allowed, const char *name,
+                                       const struct facts *facts) {
+  for (size_t i = 0; name && i < allowed->count; i++)
+    if (strcmp(allowed->faults[i]->description.name, name) == 0 &&
+        !fault_unsuitable(allowed->faults[i], facts, NULL))
+      return allowed->faults[i];
   return NULL;
 }
 
 struct round_limits round_limits_of(const char *list, const char *role, const struct facts *facts) {
   const size_t index = role_of_rounds(role, facts), nodes = facts->initial_members ?: facts->nodes;
-  const char *name = facts->roles.count > 0 ? facts->roles.names[index] : NULL;
-  struct words words = words_of_lists((const char *const[]){list, NULL});
-  struct round_limits limits = {.slow_disks = allowed_fault(&words, ROUND_SLOW_DISKS, NULL, facts),
-                                .slow_links = allowed_fault(&words, ROUND_SLOW_LINKS, NULL, facts)};
+  const struct allowed anywhere = allowed_for(list, NULL),
+                       in_role =
+                           facts->roles.count > 0 ? allowed_for(list, facts->roles.names[index]) : anywhere;
+  struct round_limits limits = {.slow_disks = find_usable(&anywhere, ROUND_SLOW_DISKS, facts),
+                                .slow_links = find_usable(&anywhere, ROUND_SLOW_LINKS, facts)};
   for (size_t i = 0; i < nodes; i++)
     if (facts->roles.of[i] == index) {
       limits.members |= 1u << i;
@@ -52,10 +68,9 @@ struct round_limits round_limits_of(const char *list, const char *role, const st
     }
   for (enum round_word cause = 0; cause < ROUND_WORDS; cause++)
     for (enum round_hits hits = 0; hits < HITS_COUNT; hits++)
-      limits.faults[cause][hits] = allowed_fault(&words, names[cause][hits], name, facts);
+      limits.faults[cause][hits] = find_usable(&in_role, names[cause][hits], facts);
   if (!role[0] && !strchr(list, '@'))
     limits.others = ((1u << nodes) - 1) & ~limits.members;
-  words_free(&words);
   return limits;
 }
 

@@ -90,7 +90,8 @@ static void step(void) {
     model.most_out = round_count(nodes_under(removes));
   view.facts = model.facts;
   model.outs[model.count] = nodes_under(removes);
-  model.count += round_player_turn(&model.player, &model.schedule, &view, model.now_ns, &model.ended[model.count]);
+  model.count +=
+      round_player_turn(&model.player, &model.schedule, &view, model.now_ns, &model.ended[model.count]);
 }
 
 static void begin(size_t nodes) {
@@ -102,7 +103,8 @@ static void begin(size_t nodes) {
 }
 
 static void play(const struct round_plan *plan, const char *faults, uint64_t seed, size_t rounds) {
-  cr_assert_eq(schedule_draw(&model.schedule, &(struct schedule_options){.list = "none"}, &model.facts, NULL), 0);
+  cr_assert_eq(schedule_draw(&model.schedule, &(struct schedule_options){.list = "none"}, &model.facts, NULL),
+               0);
   round_player_init(&model.player, plan, faults, &model.facts, seed, 5 * NS_PER_S, NS_PER_S);
   schedule_begin(&model.schedule, model.now_ns);
   round_player_begin(&model.player, &model.schedule, model.now_ns);
@@ -115,7 +117,8 @@ static void play(const struct round_plan *plan, const char *faults, uint64_t see
 static void play_text(const char *text, const char *faults, size_t rounds) {
   struct round_plan plan;
   struct error error = {0};
-  cr_assert(round_plan_parse(text, &plan, &error) == 0 && round_plan_check(&plan, faults, &model.facts, &error) == 0,
+  cr_assert(round_plan_parse(text, &plan, &error) == 0 &&
+                round_plan_check(&plan, faults, &model.facts, &error) == 0,
             "%s", error.message);
   play(&plan, faults, 1, rounds);
 }
@@ -186,28 +189,28 @@ Test(rounds, a_plan_is_printed_as_it_is_parsed) {
 }
 
 Test(rounds, mistakes_are_refused_with_their_cause) {
-  static const char *const cases[][3] = {
-      {"ahead:kil", ALL_FAULTS, "unknown word 'kil'"},
-      {"ahead", ALL_FAULTS, "does not say why"},
-      {"kill", ALL_FAULTS, "does not say who"},
-      {"none:kill", ALL_FAULTS, "with a plus"},
-      {"ahead:kill:pause", ALL_FAULTS, "contradicts"},
-      {"ahead:kill:3s:now", ALL_FAULTS, "contradicts"},
-      {"ahead:kill:3x", ALL_FAULTS, "duration"},
-      {"none:snapshot", ALL_FAULTS, "no absent node"},
-      {"slow-disks=1s", ALL_FAULTS, "has no round"},
-      {"ahead:kill,slow=1s", ALL_FAULTS, "not a setting"},
-      {"ahead:kill,role=db", ALL_FAULTS, "no role 'db'"},
-      {"ahead:kill", "partition", "do not allow"},
-      {"ahead:kill:+kill", "kill-one", "more nodes at once"},
-      {"ahead:kill,slow-links=9ms", "kill", "link-delay"}};
+  static const char *const cases[][3] = {{"ahead:kil", ALL_FAULTS, "unknown word 'kil'"},
+                                         {"ahead", ALL_FAULTS, "does not say why"},
+                                         {"kill", ALL_FAULTS, "does not say who"},
+                                         {"none:kill", ALL_FAULTS, "with a plus"},
+                                         {"ahead:kill:pause", ALL_FAULTS, "contradicts"},
+                                         {"ahead:kill:3s:now", ALL_FAULTS, "contradicts"},
+                                         {"ahead:kill:3x", ALL_FAULTS, "duration"},
+                                         {"none:snapshot", ALL_FAULTS, "no absent node"},
+                                         {"slow-disks=1s", ALL_FAULTS, "has no round"},
+                                         {"ahead:kill,slow=1s", ALL_FAULTS, "not a setting"},
+                                         {"ahead:kill,role=db", ALL_FAULTS, "no role 'db'"},
+                                         {"ahead:kill", "partition", "do not allow"},
+                                         {"ahead:kill:+kill", "kill-one", "more nodes at once"},
+                                         {"ahead:kill,slow-links=9ms", "kill", "link-delay"}};
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
     struct round_plan plan;
     struct error error = {0};
     begin(3);
-    const int status =
-        round_plan_parse(cases[i][0], &plan, &error) ?: round_plan_check(&plan, cases[i][1], &model.facts, &error);
-    cr_expect(status == ERR_BAD_INPUT && strstr(error.message, cases[i][2]), "%s: %s", cases[i][0], error.message);
+    const int status = round_plan_parse(cases[i][0], &plan, &error)
+                           ?: round_plan_check(&plan, cases[i][1], &model.facts, &error);
+    cr_expect(status == ERR_BAD_INPUT && strstr(error.message, cases[i][2]), "%s: %s", cases[i][0],
+              error.message);
   }
 }
 
@@ -280,7 +283,8 @@ Test(rounds, a_replay_follows_the_leader_and_keeps_the_name_of_an_absent_node) {
   begin(3);
   model.facts.leaderless = false;
   cr_assert_eq(script_read(recorded, strlen(recorded), "s", &nodes, &model.schedule.script, NULL), 0);
-  cr_assert_eq(schedule_draw(&model.schedule, &(struct schedule_options){.list = "none"}, &model.facts, NULL), 0);
+  cr_assert_eq(schedule_draw(&model.schedule, &(struct schedule_options){.list = "none"}, &model.facts, NULL),
+               0);
   schedule_begin(&model.schedule, model.now_ns);
   for (size_t i = 0; i < 3; model.now_ns += TICK_NS) {
     const enum schedule_turn turn = schedule_turn(&model.schedule, model.now_ns, &which);
@@ -290,7 +294,8 @@ Test(rounds, a_replay_follows_the_leader_and_keeps_the_name_of_an_absent_node) {
       continue;
     model.facts.primary = leaders[i];
     install(which);
-    cr_expect_eq(aim_targets(&model.schedule.present[model.schedule.present_count - 1].aim), expected[i], "%zu", i);
+    cr_expect_eq(aim_targets(&model.schedule.present[model.schedule.present_count - 1].aim), expected[i],
+                 "%zu", i);
     i++;
   }
 }

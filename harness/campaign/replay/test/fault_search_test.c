@@ -123,10 +123,17 @@ Test(fault_search, whole_rounds_go_before_single_faults) {
   static const char *const names[FAULTS] = {"a", "b", "c", "b", "c", "b", "c", "b", "c", "b", "c", "b"};
   for (size_t first = 1; first + 3 < FAULTS; first++) {
     struct bug bug = {.percent = 100};
+    random_seed(&bug.random, first);
     bug.needs[0] = first % 2;
     bug.needs[first] = bug.needs[first + 3] = true;
-    struct fault_search search = {.count = FAULTS, .suspects = FAULTS, .names = names, .rounds = rounds,
-                                  .tries = 2, .run = run_rounds, .is_over = is_over, .context = &bug};
+    struct fault_search search = {.count = FAULTS,
+                                  .suspects = FAULTS,
+                                  .names = names,
+                                  .rounds = rounds,
+                                  .tries = 2,
+                                  .run = run_rounds,
+                                  .is_over = is_over,
+                                  .context = &bug};
     fault_search_run(&search);
     cr_assert(search.best && !has_split_round, "from %zu", first);
     cr_assert_arr_eq(search.best->set, bug.needs, FAULTS, "from %zu", first);

@@ -372,13 +372,12 @@ bool round_run_plan(const struct strategy *strategy, struct random *random, int6
 void round_run_reserve(struct strategy *strategy, const struct planned_run *run) {
   struct round_runs *runs = &strategy->rounds;
   struct round_plan plan;
+  runs->mixed += episodes[run->episode].rounds == MIXED_ROUNDS && run->turns == 0;
   if (!run->settings.rounds || round_plan_parse(run->settings.rounds, &plan, NULL) != 0)
     return;
   round_coverage_reserve(&runs->coverage, run->round_settings, &plan);
   if (episodes[run->episode].rounds == LONG_ROUND)
     runs->absences[run->settings.speed > 1]++;
-  else
-    runs->mixed += run->turns == 0;
 }
 
 void round_run_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,

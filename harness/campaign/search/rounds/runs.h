@@ -23,7 +23,7 @@ bool round_runs_are_allowed(const struct strategy *strategy);
 bool round_run_plan(const struct strategy *strategy, struct random *random, int64_t left_ns, bool may_vary,
                     struct planned_run *run);
 
-/* These do nothing for a run without rounds. */
+/* Call these for every run. */
 void round_run_reserve(struct strategy *strategy, const struct planned_run *run);
 void round_run_record(struct strategy *strategy, const struct planned_run *run, const json_t *result,
                       bool is_conclusive);

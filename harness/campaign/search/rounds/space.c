@@ -26,8 +26,17 @@ static bool is_duplicate_bounce(const struct round_space *space, const struct ro
          space->limits.faults[round_words[bounce].cause][HITS_ALL];
 }
 
+static bool can_take_out(const struct round_space *space) {
+  bool can = false;
+  for (enum round_word cause = WHY_PARTITION; cause <= WHY_POWER_LOSS; cause++)
+    can |= round_limit_of(&space->limits, cause) > 0;
+  return can;
+}
+
 bool round_space_has(const struct round_space *space, const struct round *round) {
   const enum round_word out = round->of[ROUND_OUT];
+  if (out == OUT_SAME && !can_take_out(space))
+    return false;
   if ((out == OUT_LEADER || out == OUT_FOLLOWER) && !space->has_primary)
     return false;
   if (round_has_leaver(round) && round->of[ROUND_WIDTH] != WIDTH_ONE &&

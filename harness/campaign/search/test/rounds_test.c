@@ -16,7 +16,8 @@ TestSuite(rounds, .fini = tear_down);
 static struct round_space space_of(const char *faults, size_t nodes, bool has_primary) {
   const struct facts facts = {.nodes = nodes, .leaderless = !has_primary};
   return (struct round_space){round_limits_of(faults, "", &facts),
-                              1u << round_setting_of_size(nodes) | 1u << SETTING_HIGH_LOAD | 1u << SETTING_NOTHING_SLOW,
+                              1u << round_setting_of_size(nodes) | 1u << SETTING_HIGH_LOAD |
+                                  1u << SETTING_NOTHING_SLOW,
                               has_primary, true};
 }
 
@@ -108,7 +109,8 @@ Test(rounds, each_pair_belongs_to_one_shard) {
 
 Test(rounds, a_round_whose_event_did_not_come_covers_no_end) {
   const unsigned settings = space_of("survivable", 3, true).settings;
-  json_t *result = json_pack("{s:[{s:s, s:i}], s:i}", "rounds", "round", "leader:pause:8s", "for_ms", 8000, "speed", 2);
+  json_t *result =
+      json_pack("{s:[{s:s, s:i}], s:i}", "rounds", "round", "leader:pause:8s", "for_ms", 8000, "speed", 2);
   round_coverage_record(&coverage, settings, result);
   cr_expect_str_eq(json_string_value(json_array_get(coverage.records, 0)),
                    "leader pause +none few-nodes high-load nothing-slow");

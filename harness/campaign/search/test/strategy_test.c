@@ -4,6 +4,7 @@
 
 #include "harness/campaign/search/kinds.h"
 #include "harness/campaign/search/strategy.h"
+#include "nemesis/nemesis.h"
 
 #define HOUR_NS (3600 * NS_PER_S)
 
@@ -42,6 +43,8 @@ static const char *idle_family = "";
 
 static void record(struct planned_run *run, json_t *result) {
   const struct pool_subset faults = faults_of(run);
+  strategy_reserve(&strategy, run);
+  strategy_release(&strategy, run);
   for (struct pool_fault *at = strategy.pool.faults; at < strategy.pool.faults + strategy.pool.count; at++)
     at->count +=
         faults.has[at - strategy.pool.faults] && strcmp(at->fault->description.family, idle_family) != 0;
@@ -186,7 +189,7 @@ Test(strategy, a_kind_without_effect_gets_a_second_turn_and_no_third) {
 }
 
 static bool needs_failover(const struct planned_run *run) {
-  return run->settings.cluster.nodes > 1 && has_word(" isolation rejoin crash stall ", text_of(run->name));
+  return run->settings.cluster.nodes > 1 && strcmp(run->name, "isolation") == 0;
 }
 
 Test(strategy, runs_after_the_first_failover_exceed_its_timeout) {
@@ -227,7 +230,7 @@ Test(strategy, partitions_are_held_for_an_isolated_writer_until_that_was_in_vain
   for (int partitions = 0, seed = 0; partitions < 3; seed++) {
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
-    const bool cuts = strstr(run.settings.nemesis, "partition") != NULL;
+    const bool cuts = strstr(run.settings.nemesis, "partition") && !run.settings.rounds;
     cr_assert(!cuts || (run.settings.hold_isolated_ns > 0) == (partitions < 2), "run %d", seed);
     partitions += cuts;
     record(&run, json_pack("{s:s, s:{s:i}}", "verdict", "valid", "evidence", "awaited_failover_ms",
@@ -281,19 +284,68 @@ Test(strategy, leases_are_attacked_early_and_only_with_clock_faults) {
   }
 }
 
-Test(strategy, a_short_search_restarts_single_nodes_at_once_under_an_unlimited_load) {
-  settings.search_ns = 600 * NS_PER_S;
-  strategy_init(&strategy, &settings);
-  bool found = false;
-  for (int64_t seed = 0, load_ns = 0; !found && load_ns < settings.search_ns / 2; seed++) {
+Test(strategy, half_of_a_short_search_has_rounds_with_each_kind_of_setting) {
+  int64_t rounds_ns = 0, all_ns = 0;
+  unsigned seen = 0;
+  bool has_absence = false;
+  settings.search_ns = 900 * NS_PER_S;
+  begin(1);
+  for (int64_t seed = 0; all_ns < settings.search_ns; seed++) {
     struct planned_run run;
-    cr_assert(strategy_draw(&strategy, seed, settings.search_ns - load_ns, &run));
-    found = strcmp(run.settings.nemesis, "kill-one") == 0 && run.settings.rate == 0 &&
-            run.settings.fault_duration_ns < 100 * NS_PER_MS && run.settings.time_ns >= 45 * NS_PER_S;
-    load_ns += run.settings.time_ns;
+    cr_assert(strategy_draw(&strategy, seed, settings.search_ns - all_ns, &run));
+    seen |= run.round_settings;
+    has_absence |=
+        strcmp(run.name, "absence") == 0 && strstr(run.settings.rounds, ":20s") && run.settings.rate == 0;
+    rounds_ns += strcmp(run.name, "rounds") == 0 ? run.settings.time_ns : 0;
+    all_ns += run.settings.time_ns;
     finish(&run, true);
   }
-  cr_expect(found);
+  cr_expect(has_absence);
+  cr_expect_eq(seen, (1u << ROUND_SETTINGS) - 1, "%x", seen);
+  cr_expect(100 * rounds_ns / all_ns >= 45 && 100 * rounds_ns / all_ns <= 55, "%ld %%",
+            100 * rounds_ns / all_ns);
+}
+
+/* A run whose rounds go beyond its list of faults would be refused. */
+Test(strategy, every_plan_is_accepted_by_its_run) {
+  static const char *const lists[] = {"survivable",
+                                      "kill-all",
+                                      "stop-one,disk-power-loss-all",
+                                      "pause-one,kill-primary",
+                                      "partition,pause,disk-power-loss-one",
+                                      "stop-one,kill-one,disk-power-loss-majority"};
+  for (size_t i = 0; i < 3 * ARRAY_SIZE(lists); i++) {
+    settings.nemesis = description.faults = (char *)lists[i / 3];
+    settings.cluster.nodes = description.roles[0].nodes = 1 + 2 * (int64_t)(i % 3);
+    begin((int64_t)i);
+    for (int64_t seed = 0; seed < 40; seed++) {
+      struct planned_run run;
+      struct error error = {0};
+      cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
+      const struct nemesis_options options = {.families = run.settings.nemesis,
+                                              .rounds = run.settings.rounds};
+      cr_assert_eq(nemesis_check_roles(&description, (size_t)run.settings.cluster.nodes, &options, &error), 0,
+                   "%s: %s", lists[i / 3], error.message);
+      finish(&run, true);
+    }
+  }
+}
+
+Test(strategy, an_absence_without_a_snapshot_is_repeated_in_fast_time) {
+  int absences = 0;
+  begin(1);
+  for (int64_t seed = 0; absences < 2; seed++) {
+    const int64_t speed = speeds_begin_aging_trial(&strategy.speeds);
+    strategy.speeds.is_on_trial = speed > 0;
+    if (speed > 0)
+      speeds_record_trial(&strategy.speeds, speed, true);
+    struct planned_run run;
+    cr_assert(seed < 20 && strategy_draw(&strategy, seed, HOUR_NS, &run));
+    const bool is_absence = strcmp(run.name, "absence") == 0;
+    cr_assert_eq(run.settings.speed, is_absence && absences == 1 ? 8 : 1);
+    absences += is_absence;
+    finish(&run, true);
+  }
 }
 
 Test(strategy, each_episode_takes_each_model_in_turn) {
@@ -354,9 +406,9 @@ Test(strategy, two_thirds_of_a_long_search_are_under_load) {
   }
 }
 
-/* Returns how many of 120 runs have a pause, if only those reach the assertion `reached`. */
-static int count_pauses(const char *reached) {
-  int pauses = 0;
+/* Returns how many of 120 runs have a wrong clock, if only those reach the assertion `reached`. */
+static int count_clocks(const char *reached) {
+  int clocks = 0;
   settings.nemesis = "kill,partition,pause,link,clock,disk-power-loss-all";
   settings.nemesis_given = true;
   begin(1);
@@ -364,19 +416,17 @@ static int count_pauses(const char *reached) {
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
     cr_assert_eq(run.settings.seed, seed);
-    const bool has_pause = strstr(run.settings.nemesis, "pause") != NULL;
-    pauses += has_pause;
-    strategy_reserve(&strategy, &run);
-    strategy_release(&strategy, &run);
+    const bool has_clock = strstr(run.settings.nemesis, "clock") != NULL;
+    clocks += has_clock;
     record(&run, json_pack("{s:s, s:[{s:s, s:b}], s:{s:[{s:s, s:i}, {s:s, s:i}]}}", "verdict", "valid",
                            "situations", "name", "failover:partition", "reached", true, "assertions", "list",
-                           "name", "common", "reached", 1, "name", reached, "reached", has_pause));
+                           "name", "common", "reached", 1, "name", reached, "reached", has_clock));
   }
-  return pauses;
+  return clocks;
 }
 
 Test(strategy, the_faults_that_reach_a_rare_assertion_get_more_runs_but_not_all) {
-  const int usual = count_pauses("common"), guided = count_pauses("rare");
+  const int usual = count_clocks("common"), guided = count_clocks("rare");
   cr_expect_gt(usual, 0);
   cr_expect_gt(guided, usual + 10, "%d against %d", guided, usual);
   cr_expect_lt(guided, 60);
@@ -404,11 +454,9 @@ static int64_t search_with_speeds(int64_t failover_ms, int64_t tolerated) {
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
     cr_assert_leq(run.settings.speed, tolerated);
-    cr_assert(run.settings.speed == 1 || run.settings.rate > 0);
+    cr_assert(run.settings.speed == 1 || run.settings.rate > 0 || strcmp(run.name, "absence") == 0);
     fast_ns += run.settings.speed > 1 ? run.settings.time_ns : 0;
     all_ns += run.settings.time_ns;
-    strategy_reserve(&strategy, &run);
-    strategy_release(&strategy, &run);
     record(&run, result_with_failover(&run, failover_ms));
   }
   return 100 * fast_ns / all_ns;
@@ -454,23 +502,24 @@ Test(strategy, an_inconclusive_fast_run_lowers_the_speed_only_if_the_true_rate_d
 }
 
 Test(strategy, an_episode_that_keeps_being_inconclusive_loses_its_time) {
-  int outages = 0, crashes = 0;
+  int recoveries = 0, journals = 0;
   begin(1);
   for (int64_t seed = 0; seed < 400; seed++) {
     struct planned_run run;
     cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
-    crashes += strcmp(run.name, "crash") == 0;
-    if (strcmp(run.name, "outage") != 0) {
+    journals += strcmp(run.name, "journal") == 0;
+    if (strcmp(run.name, "recovery") != 0) {
       finish(&run, true);
       continue;
     }
-    outages++;
+    recoveries++;
     json_t *result = json_pack("{s:s}", "verdict", "vacuous");
     strategy_record(&strategy, &run, result, false);
     json_decref(result);
     planned_run_free(&run);
   }
-  cr_expect(outages >= 2 && outages <= 4 && crashes > 3 * outages, "%d and %d", outages, crashes);
+  cr_expect(recoveries >= 2 && recoveries <= 4 && journals > 2 * recoveries, "%d and %d", recoveries,
+            journals);
 }
 
 Test(strategy, a_first_partition_without_a_failover_is_repeated_and_then_held) {
