@@ -294,13 +294,14 @@ static bool may_have_missed_primary(const struct strategy *strategy, size_t epis
          planned_ns(strategy, episode) < 3 * episodes[episode].length * strategy->time_ns;
 }
 
-/* Rounds get as much time as all other episodes together. Returns what to compare with the time of another.
+/* Besides their turns, rounds get as much time as all other episodes together. Returns what to compare with
+ * the time of another.
  */
 static int64_t rank_of_rounds(const struct strategy *strategy, size_t rounds) {
   int64_t others_ns = 0;
   for (size_t i = 0; i < STRATEGY_EPISODES; i++)
     others_ns += i != rounds ? planned_ns(strategy, i) : 0;
-  return planned_ns(strategy, rounds) <= others_ns || strategy->rounds.mixed == 0 ? 0 : INT64_MAX / 2;
+  return planned_ns(strategy, rounds) - strategy->rounds.turns_ns <= others_ns ? 0 : INT64_MAX / 2;
 }
 
 /* The other episodes have equal shares. One that awaits a probe, or that still covers new places, gets

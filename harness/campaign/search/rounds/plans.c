@@ -15,7 +15,7 @@
  * and a power loss takes the most from those. A node that stays out misses whole terms. */
 /* clang-format off */
 static const uint64_t weights[ROUND_WORDS] = {
-    [OUT_NONE] = 2, [OUT_SAME] = 8, [OUT_AHEAD] = 10, [OUT_LEADER] = 4, [OUT_FOLLOWER] = 2, [OUT_RETURNED] = 3,
+    [OUT_NONE] = 2, [OUT_SAME] = 6, [OUT_AHEAD] = 10, [OUT_LEADER] = 4, [OUT_FOLLOWER] = 2, [OUT_RETURNED] = 3,
     [WHY_PARTITION] = 5, [WHY_PAUSE] = 3, [WHY_KILL] = 4, [WHY_STOP] = 1, [WHY_POWER_LOSS] = 1,
     [WIDTH_ONE] = 1, [WIDTH_MOST] = 3, [WIDTH_OVERLAP] = 5,
     [BOUNCE_NONE] = 20, [BOUNCE_KILL] = 5, [BOUNCE_STOP] = 1, [BOUNCE_POWER_LOSS] = 14, [BOUNCE_KILL_ALL] = 1,
