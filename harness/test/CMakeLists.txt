@@ -78,6 +78,7 @@ assay_e2e_test(search)
 assay_e2e_test(parallel)
 assay_e2e_test(search_live)
 assay_e2e_test(fast_time)
+assay_e2e_test(rounds)
 assay_e2e_test(bug_report)
 if(NOT ASSAY_SANITIZE) # The test links the installed library without a sanitizer's runtime.
   assay_e2e_test(released_header)

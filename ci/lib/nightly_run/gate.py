@@ -26,7 +26,7 @@ JOURNAL_TESTS = {
 LONG_TESTS = ("admin-actions", "admin-members", "admin-unrestored", "admin-upgrade", "ci-action", "ci-gate", "ci-mutate",
               "ci-nightly", "ci-nightly-endings", "ci-slurm-output", "ci-tasks", "e2e-assertions",
               "e2e-data_faults", "e2e-disk-places", "e2e-fast_time",
-              "e2e-disk_space", "e2e-parallel", "e2e-released_bench", "e2e-templates", "e2e-tokens",
+              "e2e-disk_space", "e2e-parallel", "e2e-released_bench", "e2e-rounds", "e2e-templates", "e2e-tokens",
               "systems-posix-run", "systems-posix-workloads", "systems-s3-run")
 OMITTED = (
     "The gate leaves these to `ci/nightly`: other systems, the long calibration and the rest of the nightly tier, the linters, "

@@ -21,6 +21,10 @@ bool pool_is_lacking(const struct pool_fault *entry) {
   return entry->lack != NULL;
 }
 
+bool pool_is_named(const struct pool_fault *entry) {
+  return entry->named_by != 0;
+}
+
 bool pool_was_injected(const struct pool_fault *entry) {
   return entry->count > 0;
 }

@@ -44,6 +44,7 @@ bool pool_is_allowed(const struct pool_fault *entry);
 bool pool_is_usable(const struct pool_fault *entry);
 bool pool_is_lacking(const struct pool_fault *entry);
 bool pool_is_missed(const struct pool_fault *entry); /* It is usable, but has not taken effect. */
+bool pool_is_named(const struct pool_fault *entry);
 bool pool_was_injected(const struct pool_fault *entry);
 
 /* Returns the usable faults of each name that the user gave, and that has not taken effect yet. */

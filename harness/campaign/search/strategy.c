@@ -170,16 +170,13 @@ static void draw_swarm(const struct strategy *strategy, struct random *random, i
       pool_subset_remove(faults, i);
 }
 
-static bool is_named(const struct pool_fault *entry) {
-  return entry->named_by != 0;
-}
-
 static void set_follow_ups(const struct strategy *strategy, struct random *random, struct planned_run *run) {
   const struct episode *episode = &episodes[run->episode];
   const struct fault_pool *pool = &strategy->pool;
   const bool is_first = is_first_run(strategy, run->episode);
   /* A follow-up is of another kind, so in a turn only the user's own faults get one. */
-  const bool is_usual_turn = run->turns != 0 && pool_select(pool, run->settings.nemesis, is_named).count == 0;
+  const bool is_usual_turn =
+      run->turns != 0 && pool_select(pool, run->settings.nemesis, pool_is_named).count == 0;
   if (run->settings.follow_ups || run->has_crash_points || episode->strikes || is_usual_turn ||
       (!episode->follow_ups && (is_first || !random_chance(random, FOLLOW_UP_CHANCE))))
     return;
@@ -294,14 +291,13 @@ static bool may_have_missed_primary(const struct strategy *strategy, size_t epis
          planned_ns(strategy, episode) < 3 * episodes[episode].length * strategy->time_ns;
 }
 
-/* Besides their turns, rounds get as much time as all other episodes together. Returns what to compare with
- * the time of another.
- */
+/* Apart from the turns, rounds get as much time as all other episodes together. Returns what to compare with
+ * the time of another. */
 static int64_t rank_of_rounds(const struct strategy *strategy, size_t rounds) {
-  int64_t others_ns = 0;
+  int64_t lead_ns = 0;
   for (size_t i = 0; i < STRATEGY_EPISODES; i++)
-    others_ns += i != rounds ? planned_ns(strategy, i) : 0;
-  return planned_ns(strategy, rounds) - strategy->rounds.turns_ns <= others_ns ? 0 : INT64_MAX / 2;
+    lead_ns += (i == rounds ? 1 : -1) * (planned_ns(strategy, i) - strategy->episodes[i].turns_ns);
+  return lead_ns <= 0 || strategy->rounds.mixed == 0 ? 0 : INT64_MAX / 2;
 }
 
 /* The other episodes have equal shares. One that awaits a probe, or that still covers new places, gets
@@ -474,6 +470,28 @@ static void take_turns(const struct strategy *strategy, int64_t left_ns, struct 
   run->is_hurried = run->turns != 0 && runs < 3 * waiting;
 }
 
+/* The user has named the faults of such an episode for its sake, so it need not wait for the other turns.
+ * Returns STRATEGY_EPISODES if there is none. */
+static size_t find_requested_episode(const struct strategy *strategy) {
+  struct episode_faults found;
+  size_t i = 0;
+  while (i < STRATEGY_EPISODES && !(episodes[i].premise && is_first_run(strategy, i) &&
+                                    episode_find_faults(strategy, &episodes[i], VARIATION_NONE, &found)))
+    i++;
+  return i;
+}
+
+static void choose_turns_or_episode(const struct strategy *strategy, int64_t left_ns,
+                                    struct planned_run *run) {
+  take_turns(strategy, left_ns, run);
+  run->episode =
+      strategy->runs > 0 && !run->is_hurried ? find_requested_episode(strategy) : STRATEGY_EPISODES;
+  if (run->turns != 0 && run->episode < STRATEGY_EPISODES)
+    run->turns = 0;
+  else
+    run->episode = run->turns != 0 ? episode_of_turn(strategy, run->turns) : choose_episode(strategy);
+}
+
 /* The turns come first, and so does the replacement of an inconclusive run. */
 static bool repeat_rare_run(const struct strategy *strategy, int64_t seed, int64_t left_ns,
                             struct planned_run *run) {
@@ -501,8 +519,7 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
   struct random random;
   random_seed(&random, (uint64_t)seed ^ 0x736561726368);
   *run = (struct planned_run){.settings = *strategy->settings};
-  take_turns(strategy, left_ns, run);
-  run->episode = run->turns != 0 ? episode_of_turn(strategy, run->turns) : choose_episode(strategy);
+  choose_turns_or_episode(strategy, left_ns, run);
   if (run->episode == STRATEGY_EPISODES)
     return false;
   const struct episode_state *state = &strategy->episodes[run->episode];
@@ -595,6 +612,7 @@ void strategy_reserve(struct strategy *strategy, const struct planned_run *run) 
   strategy->episodes[run->episode].running_ns += run->settings.time_ns;
   strategy->runs++;
   strategy->turns.running |= run->turns;
+  strategy->episodes[run->episode].turns_ns += run->turns != 0 ? run->settings.time_ns / weight_of(run) : 0;
   speeds_reserve(&strategy->speeds, run->episode, &run->settings);
   round_run_reserve(strategy, run);
   strategy->rarities.repeated_ns += run->rarity ? run->settings.time_ns : 0;

@@ -30,6 +30,7 @@ struct strategy {
   struct episode_state {
     int64_t spent_ns;   /* The sum of its loads; inconclusive ones count several times */
     int64_t running_ns; /* Likewise, of those that have not ended */
+    int64_t turns_ns;   /* The part of both that was in turns */
     /* The sum of its conclusive loads, with those of other searches that count, and of those that only guide
      */
     int64_t covered_ns, guide_ns;

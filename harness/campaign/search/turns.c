@@ -1,6 +1,7 @@
 #include "harness/campaign/search/turns.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "harness/common/document.h"
 
@@ -31,6 +32,14 @@ void turns_init(struct turns *turns, const struct fault_pool *pool, uint64_t see
   for (size_t i = 0; i < KINDS_MAX; i++)
     turns->order[i] = 1u << i;
   random_shuffle(&random, turns->order, KINDS_MAX, sizeof *turns->order);
+  const unsigned named = turns_kinds(pool, pool_is_named);
+  for (size_t i = 0, first = 0; i < KINDS_MAX; i++) {
+    const unsigned kind = turns->order[i];
+    if (!(kind & named))
+      continue;
+    turns->order[i] = turns->order[first];
+    turns->order[first++] = kind;
+  }
 }
 
 void turns_free(struct turns *turns) {
@@ -39,11 +48,11 @@ void turns_free(struct turns *turns) {
 }
 
 void turns_put_first(struct turns *turns, unsigned kind) {
-  for (size_t i = 1; i < KINDS_MAX; i++)
-    if (turns->order[i] == kind) {
-      turns->order[i] = turns->order[0];
-      turns->order[0] = kind;
-    }
+  size_t at = 0;
+  while (turns->order[at] != kind)
+    at++;
+  memmove(turns->order + 1, turns->order, at * sizeof *turns->order);
+  turns->order[0] = kind;
 }
 
 /* Shards need not have the same seed, so the deal ignores the order. */

@@ -1,8 +1,8 @@
 /* turns.h: makes a search test every kind of fault (kinds.h) before it repeats any, and gives each name of
  * the user a share of the time. Does no I/O.
  *
- * The seed decides the order of the kinds, so that short searches do not all test the same ones. A kind whose
- * turn had no effect gets a second one. */
+ * The seed decides the order of the kinds, so that short searches do not all test the same ones. Those that
+ * the user has named come first. A kind whose turn had no effect gets a second one. */
 #ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_TURNS_H
 #define ASSAY_HARNESS_CAMPAIGN_SEARCH_TURNS_H
 

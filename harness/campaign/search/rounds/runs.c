@@ -372,10 +372,7 @@ bool round_run_plan(const struct strategy *strategy, struct random *random, int6
 void round_run_reserve(struct strategy *strategy, const struct planned_run *run) {
   struct round_runs *runs = &strategy->rounds;
   struct round_plan plan;
-  if (episodes[run->episode].rounds == MIXED_ROUNDS && run->turns == 0)
-    runs->mixed++;
-  else if (episodes[run->episode].rounds == MIXED_ROUNDS)
-    runs->turns_ns += run->settings.time_ns;
+  runs->mixed += episodes[run->episode].rounds == MIXED_ROUNDS && run->turns == 0;
   if (!run->settings.rounds || round_plan_parse(run->settings.rounds, &plan, NULL) != 0)
     return;
   round_coverage_reserve(&runs->coverage, run->round_settings, &plan);

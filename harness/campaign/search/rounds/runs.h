@@ -9,7 +9,6 @@ struct round_runs {
   struct round_coverage coverage;
   int64_t mixed;       /* The runs that have started, other than turns and absences */
   int64_t absences[2]; /* Likewise, at the true rate and in fast time */
-  int64_t turns_ns;    /* The loads of the turns that the episode `rounds` has had */
   int slow_failures;   /* Inconclusive runs with a slow disk or link. Each halves the later delays. */
 };
 

@@ -272,12 +272,13 @@ Test(strategy, leases_are_attacked_early_and_only_with_clock_faults) {
     settings.nemesis = cases[i].nemesis;
     settings.nemesis_given = true;
     begin(0);
-    finish_turns();
     int attacks = 0;
-    for (int64_t seed = 0; seed < 5; seed++) {
+    for (int64_t seed = 0, after_turns = 0; after_turns < 5; seed++) {
+      after_turns += !strategy_has_turns(&strategy);
       struct planned_run run;
       cr_assert(strategy_draw(&strategy, seed, HOUR_NS, &run));
       attacks += strcmp(run.name, "lease") == 0 && strstr(run.settings.follow_ups, "clock-drift-slow");
+      cr_expect(seed != 1 || attacks == (cases[i].attacks > 0), "case %zu", i);
       finish(&run, true);
     }
     cr_expect_eq(attacks, cases[i].attacks, "case %zu has %d", i, attacks);
