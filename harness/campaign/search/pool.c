@@ -251,3 +251,18 @@ void pool_count(struct fault_pool *pool, const json_t *result, bool is_valid) {
     entry->count_if_valid += is_valid ? count : 0;
   }
 }
+
+void pool_count_run(struct fault_pool *pool, const json_t *result, bool is_conclusive) {
+  for (struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++) {
+    const json_t *row = json_object_get(json_object_get(result, "faults"), entry->fault->description.name);
+    if (document_integer(row, "installed", 0) > document_integer(row, "no_effect", 0))
+      ++*(is_conclusive ? &entry->conclusive_runs : &entry->doubtful_runs);
+  }
+}
+
+const char *pool_doubtful_fault(const struct fault_pool *pool) {
+  for (const struct pool_fault *entry = pool->faults; entry < pool->faults + pool->count; entry++)
+    if (entry->doubtful_runs > 1 && entry->doubtful_runs > entry->conclusive_runs)
+      return entry->fault->description.name;
+  return NULL;
+}

@@ -14,8 +14,9 @@ struct pool_fault {
   uint64_t named_by;  /* Bit i is set if the user's word i names the fault or its family. */
   char *lack;         /* Why an allowed fault cannot be injected, or NULL */
   int64_t count;      /* Injections in conclusive runs */
-  int64_t count_if_valid; /* Those in runs without a violation */
-  bool was_tested_before; /* By a search that only guides this one */
+  int64_t count_if_valid;                 /* Those in runs without a violation */
+  int64_t conclusive_runs, doubtful_runs; /* The runs of the episodes with rounds in which it took effect */
+  bool was_tested_before;                 /* By a search that only guides this one */
 };
 
 /* Has an entry for each fault of the catalogue. */
@@ -57,6 +58,10 @@ void pool_append_list(const struct fault_pool *pool, const struct pool_subset *s
 bool pool_note_lacks(struct fault_pool *pool, const json_t *result);
 /* Does the same for a list of faults. */
 bool pool_note_lack(struct fault_pool *pool, const char *word, const char *reason);
+/* Counts a run for each fault that took effect in it. */
+void pool_count_run(struct fault_pool *pool, const json_t *result, bool is_conclusive);
+/* Returns the name of a fault whose runs were mostly inconclusive, or NULL. It may break the system. */
+const char *pool_doubtful_fault(const struct fault_pool *pool);
 void pool_count(struct fault_pool *pool, const json_t *result, bool is_valid);
 
 #endif

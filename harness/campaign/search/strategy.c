@@ -655,6 +655,9 @@ void strategy_record(struct strategy *strategy, const struct planned_run *run, c
   state->spent_ns += run->settings.time_ns / weight_of(run) << doublings;
   const bool is_doubt = !is_conclusive && episodes[run->episode].faults && !has_missed(result, "fault") &&
                         !has_missed(result, "disk-data");
+  /* Rounds have many faults, so the other runs of their episode would hide one that breaks the system. */
+  if (episodes[run->episode].rounds != NO_ROUNDS && (is_conclusive || is_doubt))
+    pool_count_run(&strategy->pool, result, is_conclusive);
   state->conclusive += is_conclusive;
   state->covered_ns += is_conclusive ? run->settings.time_ns : 0;
   state->doubts += is_doubt;

@@ -247,6 +247,7 @@ static json_t *plan_json(const struct search *search) {
 /* Appends why the runs cannot add up to a pass, if so. The shares of an unfinished search mean little. */
 static void append_doubt(const struct search *search, struct bytes *text) {
   const char *episode = strategy_doubtful_episode(&search->strategy),
+             *fault = pool_doubtful_fault(&search->strategy.pool),
              *workload = rotation_doubtful_workload(&search->strategy.rotation);
   if (search->failure)
     bytes_append_format(text, "The search stopped, because %s.", search->failure);
@@ -264,6 +265,9 @@ static void append_doubt(const struct search *search, struct bytes *text) {
   else if (search->is_finished && episode)
     bytes_append_format(text, "Inconclusive: most runs of the episode %s tested too little or failed.",
                         episode);
+  else if (search->is_finished && fault)
+    bytes_append_format(text, "Inconclusive: most runs with the fault %s tested too little or failed.",
+                        fault);
 }
 
 /* Returns the verdict and the sentence of that doubt, or NULL. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests rounds on real processes: on the reference master, and on replicas that a single power loss does not harm.
 source "$(dirname "$0")/lib.sh"
-needs namespaces nftables fuse
+needs namespaces fuse
 cp -r "$(dirname "$0")/quorum" "$scratch"
 cd "$scratch" || exit 1
 run() { "$assay" run --store "$store" "$@"; }

@@ -151,7 +151,7 @@ findings 'new lost data '
 
 given 'seed_2_:vacuous' 0 '1 vacuous, 13 valid'
 given 'seed_[246]_:vacuous' 2 'more than a fifth'
-given 'seed_[15]_:vacuous' 2 'most runs of the episode outage' --seeds 1..10
+given 'seed_[15]_:vacuous' 2 'most runs with the fault kill-all' --seeds 1..10
 given '.:failed' 3 'in 1 run: 1 failed'
 given 'seed_9_:full' 3 'ran out of disk space'
 given 'nodes_5:full' 3 'ran out of disk space'
