@@ -52,6 +52,16 @@ static json_t *nodes_json(const struct client_process *process) {
   return nodes;
 }
 
+/* The linked client has no adapter, and reports only when each node last acknowledged a write. */
+static json_t *node_writes_json(const struct client_process *process) {
+  if (process->adapter || process->closing)
+    return NULL;
+  json_t *times = json_array();
+  for (size_t i = 0; i < process->options->address_count; i++)
+    json_array_append_new(times, json_integer(process->node_write_ns[i]));
+  return times;
+}
+
 /* Returns NULL, like nodes_json(), if the process has no open adapter. */
 static json_t *calls_json(struct client_process *process) {
   if (!process->adapter || process->closing)
@@ -70,13 +80,13 @@ void event_counts(struct client_process *process, const char *event) {
   /* `written_ns` promises that the history is complete up to now. That holds because each event is
    * timestamped and written in the same loop iteration. */
   print_event(json_pack(
-      "{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*, s:o*}", "event", event,
+      "{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*, s:o*, s:o*}", "event", event,
       "written_ns", (json_int_t)time_monotonic_ns(), "ok", (json_int_t)process->ok, "fail",
       (json_int_t)process->fail, "info", (json_int_t)process->info, "operations", (json_int_t)operations,
       "last_ok_ns", (json_int_t)process->last_ok_ns, "outstanding", (json_int_t)process->busy, "writes_ok",
       (json_int_t)process->writes_ok, "last_write_ns", (json_int_t)process->last_write_ns,
       "last_refused_write_ns", (json_int_t)process->last_refused_write_ns, "nodes", nodes_json(process),
-      "calls", calls_json(process), "paged_listings",
+      "node_writes_ns", node_writes_json(process), "calls", calls_json(process), "paged_listings",
       process->paged_listings > 0 ? json_integer((json_int_t)process->paged_listings) : NULL, "named_oks",
       process->named_oks > 0 ? json_integer((json_int_t)process->named_oks) : NULL));
 }

@@ -392,6 +392,10 @@ static void on_client_line(struct child *child, const char *text) {
     client->last_write_ns = document_integer(event, "last_write_ns", 0);
     client->last_refused_write_ns = document_integer(event, "last_refused_write_ns", 0);
     handle_answers(runner, json_object_get(event, "nodes"));
+    /* Of the faults on the reference master, only rounds wait for its writes. */
+    const json_t *writes = runner->plan->settings->rounds ? json_object_get(event, "node_writes_ns") : NULL;
+    for (size_t i = 0; i < json_array_size(writes); i++)
+      send_write(runner, i + 1, json_integer_value(json_array_get(writes, i)));
     send_operation_count(runner);
     const int64_t written_ns = document_integer(event, "written_ns", 0);
     handle_calls(client, json_object_get(event, "calls"), written_ns);
