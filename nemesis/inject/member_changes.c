@@ -279,7 +279,8 @@ static void on_members(void *context, const struct members_answer *answer) {
     wait_for(membership, "cannot read the membership from the primary", answer->message);
     return;
   }
-  if (answer->members.leader != membership->cluster->primary) {
+  /* The primary may have stepped down since the request, so that neither side knows one. */
+  if (answer->members.leader < 0 || answer->members.leader != membership->cluster->primary) {
     error_set(&membership->wait_reason, ERR_UNAVAILABLE, "no primary is known");
     return;
   }
