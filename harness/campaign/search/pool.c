@@ -157,7 +157,7 @@ void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
   } else {
     words_add(&words, "survivable");
     if (cluster->journal.is_shared)
-      words_add(&words, "zookeeper");
+      words_add_all(&words, (const char *const[]){"zookeeper", "store-slow-primary", "store-slow-all", NULL});
     if (!cluster->journal.is_shared && cluster->system->traits.reports_snapshots)
       words_add(&words, "snapshot");
     if (!cluster->journal.is_shared && cluster->system->traits.changes_members)
@@ -172,6 +172,11 @@ void fault_pool_init(struct fault_pool *pool, const struct settings *settings) {
   for (size_t i = 0; i < words.count; i++)
     if (words.count == 1 || !catalogue_is_swarm(words.items[i]))
       allow(pool, settings, words.items[i]);
+  /* A master with a shared journal syncs nothing on its own disk. */
+  const bool has_idle_disks = cluster->journal.is_shared && !settings->nemesis_given;
+  for (size_t i = 0; has_idle_disks && i < pool->count; i++)
+    if (pool->faults[i].fault->kind == FAULT_DISK_SLOW)
+      words_free(&pool->faults[i].roles);
   bool has_points = !settings->nemesis_given;
   for (size_t i = 0; i < words.count; i++)
     has_points |=

@@ -84,7 +84,7 @@ static enum round_setting load_of_rate(double rate) {
 struct run_kind {
   enum variation size;
   struct round_space space;
-  int changes; /* How many of the three differ from those of a plain run */
+  int changes; /* How many of the three differ from those of a plain run. A single node counts twice. */
 };
 #define RUN_KINDS_MAX 18
 
@@ -118,7 +118,7 @@ static size_t list_kinds(const struct strategy *strategy, const struct pool_subs
     keep_only(&strategy->pool, &faults, *allowed);
     if (strategy->variations[sizes[i]] == VARIATION_FAILS || !variation_apply(sizes[i], &settings))
       continue;
-    const struct run_kind usual = {sizes[i], space_of(strategy, &settings, &faults, role), i > 0};
+    const struct run_kind usual = {sizes[i], space_of(strategy, &settings, &faults, role), (int)i};
     if (round_space_has_faults(&usual.space))
       count += add_kinds_of_size(&settings, usual, kinds + count);
   }
@@ -140,7 +140,9 @@ struct pairs round_runs_possible_pairs(const struct strategy *strategy) {
  * search has each. */
 static const struct run_kind *choose_kind(const struct strategy *strategy, const struct run_kind *kinds,
                                           size_t count, struct random *random) {
-  const int64_t turn = (strategy->rounds.mixed + (strategy->settings->shard ?: 1) - 1) % KIND_CYCLE;
+  /* With one node, the turns have already been plain runs. */
+  const int64_t offset = (strategy->settings->shard ?: 1) - 1 + (strategy->settings->cluster.nodes == 1),
+                turn = (strategy->rounds.mixed + offset) % KIND_CYCLE;
   const struct run_kind *best = NULL;
   double best_worth = -1;
   if (turn == 0)

@@ -119,6 +119,13 @@ Test(strategy, crash_points_stay_within_the_faults_that_the_system_survives) {
                       "crash-point-power-lagging,crash-point-power-deposed");
 }
 
+Test(strategy, a_shared_journal_gets_a_slow_store_instead_of_slow_disks) {
+  settings.cluster.journal.is_shared = true;
+  begin(0);
+  cr_expect(!(strategy.turns.asked & kinds_named("disk-slow")) &&
+            (strategy.turns.asked & kinds_named("store")));
+}
+
 Test(strategy, keeps_given_settings) {
   settings.given = (struct given_flags){true, true, true, true, true, true, true};
   settings.fault_duration_given = true;
