@@ -37,7 +37,7 @@ is "$(peak) $(starts)" '4 9'
 given '' 0 'No new finding in 12 runs: 12 valid' "${search[@]}"
 is "$(peak) $(jq -c '[.runs[].seed]' $summary)" '4 [1,2,3,4,5,6,7,8,9,10,11,12]'
 given '' 0 '' --for 1h --seeds 1..4 --jobs 4
-is "$(episodes)" isolation,outage,shutdown,stall
+is "$(episodes)" isolation,rounds
 
 for flags in '--seeds 1..2 --jobs 0' '--seeds 1..2 --jobs many' '--jobs 2' '--seeds 1..2 --shard 1/2' '--for 1m --shard 0/2' \
   '--for 1m --shard 3/2' '--for 1m --shard 1/2x' '--for 1m --seeds 1..2 --shard 1/3' '--for 1m --continue absent.json' \
@@ -56,13 +56,13 @@ describe
 speeds() { jq -c .settings.speed $summary; }
 alone=(--for 1h --seeds 1..12 --jobs 1)
 PEERS=0 given '.:slow' 0 'trial of fast time' "${alone[@]}"
-is "$(speeds)" '[1,16]'
+is "$(speeds)" '[1,4,16]'
 PEERS=0 given '.:slow speed_16:failed' 0 'continuing at a lower speed' "${alone[@]}"
-is "$(speeds)" '[1,8]'
+is "$(speeds)" '[1,4,8]'
 PEERS=0 given '.:slow speed:lost' 0 'continuing at the true rate' "${alone[@]}"
 is "$(speeds)" '[1]'
 PEERS=0 given '.:slow kill-all.*speed_16:failed' 0 'does not count' "${alone[@]}"
-is "$(speeds) $(jq .inconclusive $summary)" '[1,8,16] 0'
+is "$(speeds) $(jq .inconclusive $summary)" '[1,4,8,16] 0'
 PEERS=0 given '.:slow kill-all.*speed:withdrawn' 0 'signal 6.* did not recur at the true rate' "${alone[@]}"
 PEERS=0 given '.:slow kill-all.*speed:withdrawn schedule:abort' 1 'New finding.*signal 6' "${alone[@]}"
 PEERS=0 given '.:slow kill-all.*speed:withdrawn schedule:failed' 2 'no run at the true rate has decided' "${alone[@]}"
@@ -131,16 +131,16 @@ done
 
 # ---- Continuing ----
 first() { given "$1" "$2" '' --for 1h --seeds 1..5 --allow missed-faults; cp $summary earlier.json; }
-next() { given '' "$1" "$2" --for 1h --seeds 11..12 --continue earlier.json --allow missed-faults "${@:3}"; }
+next() { given '' "$1" "$2" --for 1h --seeds 11..13 --continue earlier.json --allow missed-faults "${@:3}"; }
 first '' 0
 next 2 'only guided this one, because the description has no `version`' --require overlap
 describe 'version echo ${VERSION-1}' '# No known bugs'
 first '' 0
-is "$(episodes)" isolation,outage,rejoin,shutdown,stall
-next 0 'in 2 runs: 2 valid. The coverage includes 5 earlier runs' --require overlap
-is "$(episodes)" isolation,outage,rejoin,shutdown,stall,swarm
+is "$(episodes)" isolation,rounds
+next 0 'in 3 runs: 3 valid. The coverage includes 5 earlier runs' --require overlap
+is "$(episodes)" absence,isolation,rounds
 VERSION=2 next 2 'because it tested another version.*--require overlap was not met' --require overlap
-is "$(episodes) $(jq .earlier_runs $summary)" 'isolation,shutdown 0'
+is "$(episodes) $(jq .earlier_runs $summary)" 'isolation,rounds 0'
 MODE=fast next 2 "other values of the system's variables" --require overlap
 next 2 'other settings' --require overlap --consistency sequential
 echo two >db/server
@@ -171,7 +171,7 @@ shard 1 '' 0 && shard 2 '' 0 && shard 3 '' 0
 is "$(grep -l 'Left to assay merge: --require overlap' shard-*/search-db.json | wc -l)" 2
 mv db hidden
 merge 0 '^No new finding in 9 runs: 9 valid' shard-* shard-1/searches
-is "$(jq -c '[.runs[].seed] | sort' merged.json) $(episodes merged.json)" '[1,2,3,4,5,6,7,8,9] isolation,outage,rejoin,shutdown,stall'
+is "$(jq -c '[.runs[].seed] | sort' merged.json) $(episodes merged.json)" '[1,2,3,4,5,6,7,8,9] isolation,rounds'
 is "$(jq '[.faults[].count] | add' merged.json)" "$(jq -s '[.[].faults[].count] | add' shard-*/search-db.json)"
 mv hidden db
 cp merged.json earlier.json

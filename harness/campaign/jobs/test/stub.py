@@ -22,7 +22,7 @@ run = os.path.abspath(f"{flags.get('--store', 'store')}/db/{os.getpid()}")
 held = {"check": "history", "status": "held", "text": "Fine."}
 result = {"verdict": "valid", "sentence": "Fine.", "ok": 9, "run": run, "seed": int(flags["--seed"]), "system": "db",
           "command": " ".join(words), "faults": {name: {"installed": 1} for name in faults}, "findings": [held],
-          "situations": [{"name": "overlap", "reached": "pause-one" in faults}]}
+          "situations": [{"name": "overlap", "reached": faults == ["pause-one"]}]}
 violations = {
     "lost": ("final-read", "lost data"), "dead": ("liveness", "no recovery"), "alarm": ("log", "log error: ALARM"),
     "panic": ("crash", "panic after restart: bad index"), "late": ("crash", "panic after restart: deadline exceeded"),
