@@ -327,6 +327,9 @@ static size_t choose_episode(const struct strategy *strategy) {
       spent_ns = rank_of_rounds(strategy, i);
     if (is_idle && (state->needs_replacement || pacing_is_urgent(&strategy->pacing, &state->goal)))
       return i;
+    /* It takes long, so a short search would have no time for it later. */
+    if (episodes[i].rounds == LONG_ROUND && is_first_run(strategy, i) && strategy->rounds.mixed > 0)
+      return i;
     if (spent_ns + state->turn < least_ns) {
       least_ns = spent_ns + state->turn;
       best = i;
