@@ -108,9 +108,11 @@ static bool is_first_run(const struct strategy *strategy, size_t episode) {
          !state->is_foreign;
 }
 
-/* Failovers are what fast time makes cheap, so such runs are longer, and count as if they were not. */
+/* Failovers are what fast time makes cheap, so such runs are longer, and count as if they were not. A turn
+ * stays short, because the rounds wait for it. */
 static int64_t weight_of(const struct planned_run *run) {
-  return run->settings.speed > 1 && episodes[run->episode].goal ? FAST_FAILOVERS_WEIGHT : 1;
+  return run->settings.speed > 1 && episodes[run->episode].goal && run->turns == 0 ? FAST_FAILOVERS_WEIGHT
+                                                                                   : 1;
 }
 
 /* ---- Faults ---- */
@@ -615,7 +617,7 @@ void strategy_reserve(struct strategy *strategy, const struct planned_run *run) 
   strategy->episodes[run->episode].running_ns += run->settings.time_ns;
   strategy->runs++;
   strategy->turns.running |= run->turns;
-  strategy->episodes[run->episode].turns_ns += run->turns != 0 ? run->settings.time_ns / weight_of(run) : 0;
+  strategy->episodes[run->episode].turns_ns += run->turns != 0 ? run->settings.time_ns : 0;
   speeds_reserve(&strategy->speeds, run->episode, &run->settings);
   round_run_reserve(strategy, run);
   strategy->rarities.repeated_ns += run->rarity ? run->settings.time_ns : 0;
