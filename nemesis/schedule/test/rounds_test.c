@@ -135,11 +135,11 @@ static struct round_plan random_plan(const char *faults, uint64_t seed) {
   struct random random;
   random_seed(&random, seed);
   while (plan.count < 12) {
-    struct round round = {{random_between(&random, OUT_NONE, OUT_RETURNED),
-                           random_between(&random, WHY_PARTITION, WHY_POWER_LOSS),
-                           random_between(&random, WIDTH_ONE, WIDTH_OVERLAP),
-                           random_between(&random, BOUNCE_NONE, BOUNCE_POWER_LOSS_ALL),
-                           random_between(&random, END_WRITES, END_CAUGHT_UP)}};
+    struct round round = {{(enum round_word)random_between(&random, OUT_NONE, OUT_RETURNED),
+                           (enum round_word)random_between(&random, WHY_PARTITION, WHY_POWER_LOSS),
+                           (enum round_word)random_between(&random, WIDTH_ONE, WIDTH_OVERLAP),
+                           (enum round_word)random_between(&random, BOUNCE_NONE, BOUNCE_POWER_LOSS_ALL),
+                           (enum round_word)random_between(&random, END_WRITES, END_CAUGHT_UP)}};
     if (!round_has_leaver(&round))
       round.of[ROUND_WHY] = round.of[ROUND_WIDTH] = NO_WORD;
     if (!round_obstacle(&limits, &round))
