@@ -432,8 +432,8 @@ struct nemesis;
  *
  * {"event": "unavailable", "faults": {FAULT: reason}} lists selected faults that cannot be injected.
  *
- * {"event": "round", "number": 1, "listed": 1, "round": "leader:kill", "began_ns": …, "snapshot_ms": …} ends
- * a round; see struct played_round.
+ * {"event": "round", "number": 1, "listed": 1, "round": "leader:kill", "began_ns": …, "snapshot_ms": …,
+ * "cut_short": true} ends a round; see struct played_round.
  *
  * {"event": "asked", "faults": [NAME]} lists the names in `asked` that can be injected.
  *

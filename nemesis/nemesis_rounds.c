@@ -23,6 +23,8 @@ static void emit_round(struct nemesis *nemesis, const struct played_round *round
   json_t *event = json_pack("{s:s, s:I, s:I, s:s, s:I}", "event", "round", "number",
                             (json_int_t)round->number, "listed", (json_int_t)round->listed, "round",
                             (const char *)text.data, "began_ns", (json_int_t)round->began_ns);
+  if (round->is_cut_short)
+    json_object_set_new(event, "cut_short", json_true());
   if (round->snapshot_ns > 0)
     json_object_set_new(event, "snapshot_ms", json_integer(round->snapshot_ns / NS_PER_MS + 1));
   nemesis_emit(nemesis, event);

@@ -198,21 +198,32 @@ void count_follow_ups(struct census *census) {
 }
 
 void count_rounds(struct census *census) {
-  const json_t *events = census->evidence->timeline->rounds;
+  const json_t *events = census->evidence->timeline->rounds, *event;
   struct round_plan plan;
-  uint64_t begun = 0;
-  static_assert(ROUNDS_MAX <= 64, "each round has a bit");
+  bool has_begun[ROUNDS_MAX] = {false}, has_ended[ROUNDS_MAX] = {false};
+  size_t i, count = 0, first_missed = 0;
   if (!census->settings->rounds || round_plan_parse(census->settings->rounds, &plan, NULL) != 0)
     return;
-  for (size_t i = 0; i < json_array_size(events); i++) {
-    const int64_t listed = document_integer(json_array_get(events, i), "listed", 0);
-    begun |= listed >= 1 && listed <= ROUNDS_MAX ? UINT64_C(1) << (listed - 1) : 0;
+  json_array_foreach(events, i, event) {
+    const int64_t listed = document_integer(event, "listed", 0);
+    if (listed < 1 || listed > ROUNDS_MAX)
+      continue;
+    has_begun[listed - 1] = true;
+    has_ended[listed - 1] |= !document_boolean(event, "cut_short", false);
   }
-  /* A search lists more rounds than may fit. */
-  const int64_t count = __builtin_popcountll(begun),
-                wanted = strict_allows(&census->settings->strict, "missed-faults") ? 1 : (int64_t)plan.count;
-  census_add(census, (struct situation_row){count, wanted, true, .code = "missed-faults"},
-             "only %" PRId64 " of the %zu rounds began; try a longer --time", count, plan.count);
+  for (i = plan.count; i-- > 0;) {
+    count += has_ended[i];
+    first_missed = has_ended[i] ? first_missed : i;
+  }
+  struct bytes text = {0};
+  round_append(&plan.rounds[first_missed], &text);
+  /* A search lists more rounds than may fit, and some that the system cannot end. */
+  const size_t wanted = strict_allows(&census->settings->strict, "missed-faults") ? 0 : plan.count;
+  census_add(census, (struct situation_row){(int64_t)count, (int64_t)wanted, true, .code = "missed-faults"},
+             "round %zu (%s) never %s; try a longer --time%s", first_missed + 1, (const char *)text.data,
+             has_begun[first_missed] ? "reached its end" : "began",
+             has_begun[first_missed] && plan.rounds[first_missed].for_ns == 0 ? " or --fault-duration" : "");
+  bytes_free(&text);
 }
 
 void count_far_behind(struct census *census) {

@@ -48,7 +48,7 @@ static const struct situation {
     {"fault", "faults that took effect", count_faults, FAULTS, FAULT_PART},
     {"required-faults", "faults that took effect, out of those and the required ones", count_required_faults,
      FAULTS},
-    {"rounds", "rounds that began, out of those listed", count_rounds, FAULTS},
+    {"rounds", "rounds that reached their end, out of those listed", count_rounds, FAULTS},
     {"upgrade", "nodes that were upgraded, out of all", count_upgrades, FAULTS},
     {"shared-keys", "clients that may share a key", count_shared_keys, NODES},
     {"writes", "successful writes", count_writes, .count_recorded = count_recorded_writes},

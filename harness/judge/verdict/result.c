@@ -155,10 +155,11 @@ static json_t *rounds_json(const struct timeline *timeline) {
   json_array_foreach(timeline->rounds, i, event) {
     const int64_t began_ns = document_integer(event, "began_ns", 0);
     json_array_append_new(
-        rows, json_pack("{s:O?, s:I, s:I, s:O*}", "round", json_object_get(event, "round"), "at_ms",
-                        (json_int_t)((began_ns - timeline->load_began_ns) / NS_PER_MS), "for_ms",
-                        (json_int_t)((document_integer(event, "time_ns", 0) - began_ns) / NS_PER_MS),
-                        "snapshot_ms", json_object_get(event, "snapshot_ms")));
+        rows,
+        json_pack("{s:O?, s:I, s:I, s:O*, s:O*}", "round", json_object_get(event, "round"), "at_ms",
+                  (json_int_t)((began_ns - timeline->load_began_ns) / NS_PER_MS), "for_ms",
+                  (json_int_t)((document_integer(event, "time_ns", 0) - began_ns) / NS_PER_MS), "snapshot_ms",
+                  json_object_get(event, "snapshot_ms"), "cut_short", json_object_get(event, "cut_short")));
   }
   return rows;
 }

@@ -25,6 +25,7 @@ expect 0 '^true$' of_latest '[.faults[].fault] | index("disk-power-loss-one") !=
 expect 0 '' run --rounds follower:partition:snapshot,leader:kill:+power-loss:elected,slow-disks=10ms --time 10s \
   --require far-behind
 expect 0 '^follower:partition:snapshot$' of_latest '.rounds[0].round'
-expect 2 'only 1 of the 2 rounds began' run --rounds follower:pause:20s,leader:kill --time 2s
+expect 2 'round 1 .follower:pause:20s. never reached its end' run --rounds follower:pause:20s,leader:kill --time 2s
+expect 2 'never reached its end; .* --fault-duration' run --rounds leader:pause:elected --fault-duration 50ms --time 3s
 expect_nothing_left rounds
 finish

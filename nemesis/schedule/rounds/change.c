@@ -71,6 +71,8 @@ static void choose_absent(struct round_player *player, struct round_change *chan
     change->leaving = choose_first_leaver(player, round, present, facts);
   else if (round->of[ROUND_OUT] == OUT_SAME)
     change->staying = player->out;
+  if (round->of[ROUND_OUT] == OUT_FOLLOWER)
+    present &= ~leader_among(player, present, facts);
   for (size_t count = 1; change->leaving != 0 && count < round_minority(player->limits.nodes); count++)
     if (round->of[ROUND_WIDTH] == WIDTH_MOST)
       change->leaving |= pick(player, present & ~change->leaving, LEAST_RECENTLY_HIT);

@@ -113,7 +113,7 @@ const char *round_obstacle(const struct round_limits *limits, const struct round
   if (round->of[ROUND_OUT] != OUT_NONE && limits->nodes == 1)
     return "needs a second node; a single one can only restart, as in none:+kill";
   if (out > 0 && round_limit_of(limits, why) < out)
-    return "has a cause that the faults do not allow for so many nodes";
+    return "takes nodes out in a way that the faults do not allow";
   if (bounce != NO_WORD && !limits->faults[bounce][hits_of_bounce(round)])
     return "has a restart that the faults do not allow";
   /* A node that is paused or down does not restart with the others, which then need the fault on one node. */
@@ -143,8 +143,12 @@ int round_plan_check(const struct round_plan *plan, const char *list, const stru
       continue;
     struct bytes text = {0};
     round_append(&plan->rounds[i], &text);
-    error_set(error, ERR_BAD_INPUT, "--rounds: '%s' %s%s", (const char *)text.data, obstacle,
-              strstr(obstacle, "faults") ? "; see --nemesis, or `faults` in the description" : "");
+    if (strstr(obstacle, "faults"))
+      error_set(error, ERR_BAD_INPUT,
+                "--rounds: '%s' %s (%.200s); change --nemesis, or `faults` in the description",
+                (const char *)text.data, obstacle, shown(list));
+    else
+      error_set(error, ERR_BAD_INPUT, "--rounds: '%s' %s", (const char *)text.data, obstacle);
     bytes_free(&text);
     return ERR_BAD_INPUT;
   }

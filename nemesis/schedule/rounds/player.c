@@ -124,6 +124,7 @@ static bool has_timed_out(const struct round_player *player, int64_t now_ns) {
 static struct played_round finished_round(const struct round_player *player, int64_t now_ns) {
   struct played_round ended = player->current;
   if (player->due_ns == 0) {
+    ended.is_cut_short = true;
     ended.round.of[ROUND_END] = NO_WORD;
     ended.round.for_ns = MAX(now_ns - ended.began_ns, NS_PER_MS);
   }
@@ -133,7 +134,7 @@ static struct played_round finished_round(const struct round_player *player, int
 static void begin_round(struct round_player *player, const struct round_change *change, size_t listed,
                         struct schedule *schedule, const struct round_view *view, int64_t now_ns) {
   const uint64_t number = player->current.number + 1;
-  player->current = (struct played_round){number, listed, change->round, now_ns};
+  player->current = (struct played_round){number, listed, change->round, .began_ns = now_ns};
   round_change_schedule(player, change, schedule, &view->facts, now_ns);
   player->changed_ns = player->due_ns = 0;
   player->writers = 0;

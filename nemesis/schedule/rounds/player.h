@@ -23,6 +23,7 @@ struct played_round {
   uint64_t number;    /* From 1 */
   size_t listed;      /* Its place in the plan, from 1; 0 for a rest that the player inserted */
   struct round round; /* If its event did not come, it has its duration instead. */
+  bool is_cut_short;  /* It has timed out, or the load has ended. */
   int64_t began_ns;
   int64_t snapshot_ns; /* The time after which an absent node needed a snapshot, or 0 */
 };

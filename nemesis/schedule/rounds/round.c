@@ -6,6 +6,7 @@
 
 #include "base/containers/words.h"
 
+#define DELAY_MAX_NS (10 * NS_PER_S)
 #define POWER_LOSSES                                                                                         \
   "disk-power-loss-one,disk-power-loss-primary,disk-power-loss-minority,disk-power-loss-majority,"           \
   "disk-power-loss-all"
@@ -47,6 +48,14 @@ const struct round_word_entry round_words[ROUND_WORDS] = {
 static int parse_time(const char *text, int64_t *time_ns, struct error *error) {
   const struct flag flag = {"rounds", FLAG_DURATION, time_ns, .low = 1e6, .high = 86400e9};
   return flag_assign(&flag, text, error);
+}
+
+static int parse_delay(const char *setting, const char *text, int64_t *delay_ns, struct error *error) {
+  const int status = parse_time(text, delay_ns, error);
+  if (status == 0 && *delay_ns > DELAY_MAX_NS)
+    return error_set(error, ERR_BAD_INPUT, "--rounds: '%.60s' is more than 10 s; give the unit, as in 300ms",
+                     shown(setting));
+  return status;
 }
 
 static int refuse_word(const char *round, const char *word, struct error *error) {
@@ -112,9 +121,9 @@ static int parse_setting(const char *text, struct round_plan *plan, struct error
   const char *value = strchr(text, '=') + 1;
   const struct text name = text_make(text, (size_t)(value - 1 - text));
   if (text_equal(name, text_of("slow-disks")))
-    return parse_time(value, &plan->disk_delay_ns, error);
+    return parse_delay(text, value, &plan->disk_delay_ns, error);
   if (text_equal(name, text_of("slow-links")))
-    return parse_time(value, &plan->link_delay_ns, error);
+    return parse_delay(text, value, &plan->link_delay_ns, error);
   if (!text_equal(name, text_of("role")) || value[0] == '\0' || strlen(value) >= sizeof plan->role)
     return error_set(
         error, ERR_BAD_INPUT,

@@ -177,7 +177,7 @@ Test(rounds, a_plan_is_printed_as_it_is_parsed) {
     struct round_plan plan = random_plan(ALL_FAULTS, seed), parsed;
     struct bytes text = {0};
     plan.rounds[0].of[ROUND_END] = NO_WORD;
-    plan.rounds[0].for_ns = plan.disk_delay_ns = (int64_t)(seed + 1) * 250 * NS_PER_MS;
+    plan.rounds[0].for_ns = plan.disk_delay_ns = (int64_t)(seed + 1) * 125 * NS_PER_MS;
     round_plan_append(&plan, &text);
     cr_assert_eq(round_plan_parse((const char *)text.data, &parsed, NULL), 0);
     cr_assert(parsed.count == plan.count && parsed.disk_delay_ns == plan.disk_delay_ns &&
@@ -199,6 +199,7 @@ Test(rounds, mistakes_are_refused_with_their_cause) {
                                          {"none:snapshot", ALL_FAULTS, "no absent node"},
                                          {"slow-disks=1s", ALL_FAULTS, "has no round"},
                                          {"ahead:kill,slow=1s", ALL_FAULTS, "not a setting"},
+                                         {"ahead:kill,slow-disks=300", ALL_FAULTS, "give the unit"},
                                          {"ahead:kill,role=db", ALL_FAULTS, "no role 'db'"},
                                          {"ahead:kill", "partition", "do not allow"},
                                          {"ahead:kill:+kill", "kill-one", "more nodes at once"},
@@ -234,6 +235,15 @@ Test(rounds, overlap_keeps_one_node_out_while_the_others_change) {
     others |= model.outs[i];
   }
   cr_expect_eq(others, 31);
+}
+
+Test(rounds, followers_leave_without_the_leader) {
+  begin(5);
+  model.facts.leaderless = false;
+  model.facts.primary = 2;
+  play_text("follower:pause:most", ALL_FAULTS, 10);
+  for (size_t i = 0; i < 10; i++)
+    cr_expect(round_count(model.outs[i]) == 2 && !(model.outs[i] >> 2 & 1));
 }
 
 Test(rounds, a_round_without_writes_is_reported_with_its_time_and_followed_by_a_rest) {

@@ -5,7 +5,7 @@
 
 /* The bits are those of the round, then those of the settings, and then those of the round before. */
 #define FIRST_SETTING ROUND_WORDS
-#define FIRST_BEFORE (ROUND_WORDS + ROUND_SETTINGS)
+#define FIRST_BEFORE (ROUND_WORDS + (int)ROUND_SETTINGS)
 #define OWN_BITS ((UINT64_C(1) << FIRST_SETTING) - 1)
 #define SETTING_BITS (((UINT64_C(1) << ROUND_SETTINGS) - 1) << FIRST_SETTING)
 #define SETTING_PAIR_WEIGHT 10 /* Such a pair needs a run of its own. */

@@ -10,7 +10,7 @@
 
 #include "harness/campaign/search/rounds/space.h"
 
-#define ROUND_VALUES (2 * ROUND_WORDS + ROUND_SETTINGS)
+#define ROUND_VALUES (2 * ROUND_WORDS + (int)ROUND_SETTINGS)
 static_assert(ROUND_VALUES <= 64, "each value has a bit");
 
 /* Each combination is stored once, in the ascending order of its values. */

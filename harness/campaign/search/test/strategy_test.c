@@ -311,8 +311,8 @@ Test(strategy, half_of_a_short_search_has_rounds_with_each_kind_of_setting) {
   }
   cr_expect(has_absence);
   cr_expect_eq(seen, (1u << ROUND_SETTINGS) - 1, "%x", seen);
-  cr_expect(100 * rounds_ns / all_ns >= 45 && 100 * rounds_ns / all_ns <= 55, "%ld %%",
-            100 * rounds_ns / all_ns);
+  cr_expect(100 * rounds_ns >= 45 * all_ns && 100 * rounds_ns <= 55 * all_ns, "%ld of %ld", rounds_ns,
+            all_ns);
 }
 
 /* A run whose rounds go beyond its list of faults would be refused. */
