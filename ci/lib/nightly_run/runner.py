@@ -90,6 +90,9 @@ class Runner:
             result = self.execute(job, arguments + self.extra_flags(job))
             if result["verdict"] not in ("invalid", *PASSING_VERDICTS):
                 result = self.salvage(job, result, sorted(stored_runs(self.store) - earlier_runs))
+            elif job.kind == "search" and result["verdict"] != "invalid":  # A search keeps a few runs even if it passes.
+                for run in stored_runs(self.store) - earlier_runs:
+                    shutil.rmtree(run, ignore_errors=True)
             if self.interrupted:
                 result["interrupted"] = True
             # The record carries the data for merging, so the machine that merges needs no other file.

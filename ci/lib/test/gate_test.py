@@ -31,7 +31,7 @@ job=$(readlink /proc/$$/fd/1)
 job=${job##*/}
 echo "${job%.out}" >>"$ASSAY_BIN/calls"
 [ ! -e "$ASSAY_BIN/$job" ] || source "$ASSAY_BIN/$job"
-say valid
+say valid '"episodes":{},"findings":[],"faults":[]'
 """
 
 

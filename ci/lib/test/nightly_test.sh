@@ -48,6 +48,11 @@ run)
   run=${flag[store]}/x/$$
   mkdir -p "$run" && run=$(readlink -f "$run")
   echo 'not json at first'
+  if [ -n "${flag[for]:-}" ]; then
+    touch "$run/test.json"
+    echo '{"verdict":"valid","sentence":"No new finding.","episodes":{},"findings":[],"faults":[{"count":4}]}'
+    exit 0
+  fi
   jq -cn --arg verdict $verdict --arg run "$run" '{verdict: (if $verdict == "failed" then null else $verdict end), run: $run, operations: 1234,
     faults: {a: {installed: 2}, b: {installed: 3}}, sentence: "It says: <\($verdict)> & \"so\" | \u0001\ufffe\u202e on.",
     error: (if $verdict == "failed" then "a master ended\nwith a long message" else null end)}'

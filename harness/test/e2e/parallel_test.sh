@@ -131,13 +131,13 @@ done
 
 # ---- Continuing ----
 first() { given "$1" "$2" '' --for 1h --seeds 1..5 --allow missed-faults; cp $summary earlier.json; }
-next() { given '' "$1" "$2" --for 1h --seeds 11..13 --continue earlier.json --allow missed-faults "${@:3}"; }
+next() { given '' "$1" "$2" --for 1h --seeds 11..12 --continue earlier.json --allow missed-faults "${@:3}"; }
 first '' 0
 next 2 'only guided this one, because the description has no `version`' --require overlap
 describe 'version echo ${VERSION-1}' '# No known bugs'
 first '' 0
 is "$(episodes)" isolation,rounds
-next 0 'in 3 runs: 3 valid. The coverage includes 5 earlier runs' --require overlap
+next 0 'in 3 runs: 3 valid. The coverage includes 5 earlier runs' --require overlap --seeds 11..13
 is "$(episodes)" absence,isolation,rounds
 VERSION=2 next 2 'because it tested another version.*--require overlap was not met' --require overlap
 is "$(episodes) $(jq .earlier_runs $summary)" 'isolation,rounds 0'
