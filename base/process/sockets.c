@@ -36,8 +36,9 @@ static in_addr_t peer_of(const struct inet_diag_msg *socket) {
 static int64_t retransmit_ns_of(const struct nlmsghdr *message) {
   const struct inet_diag_msg *socket = NLMSG_DATA(message);
   const struct tcp_info *info = attribute_of(message, sizeof *socket, INET_DIAG_INFO);
-  const bool is_open = socket->idiag_state == TCP_ESTABLISHED || socket->idiag_state == TCP_SYN_SENT;
-  if (!info || !is_open || (socket->idiag_timer != RETRANSMIT_TIMER && socket->idiag_timer != PROBE_TIMER))
+  const bool may_send = socket->idiag_state == TCP_ESTABLISHED || socket->idiag_state == TCP_SYN_SENT ||
+                        socket->idiag_state == TCP_FIN_WAIT1;
+  if (!info || !may_send || (socket->idiag_timer != RETRANSMIT_TIMER && socket->idiag_timer != PROBE_TIMER))
     return 0;
   /* The kernel's timers may be late by an eighth of their length. */
   return socket->idiag_expires * NS_PER_MS + info->tcpi_rto * NS_PER_US / 8;
@@ -50,8 +51,12 @@ static struct socket_entry entry_of(enum socket_kind kind, const struct nlmsghdr
                                  .has_name = attribute_of(message, sizeof *socket, UNIX_DIAG_NAME)};
   }
   const struct inet_diag_msg *socket = NLMSG_DATA(message);
-  return (struct socket_entry){kind, socket->idiag_inode, ntohs(socket->id.idiag_sport), peer_of(socket),
-                               retransmit_ns_of(message)};
+  return (struct socket_entry){kind,
+                               socket->idiag_inode,
+                               ntohs(socket->id.idiag_sport),
+                               peer_of(socket),
+                               retransmit_ns_of(message),
+                               .is_closing = socket->idiag_state == TCP_FIN_WAIT1};
 }
 
 /* ---- Queries ---- */

@@ -22,6 +22,7 @@ struct socket_entry {
   int port;              /* The local one */
   in_addr_t peer;        /* Of an IPv4 connection, also on an IPv6 socket; otherwise 0 */
   int64_t retransmit_ns; /* The time until TCP sends lost data again, at the latest; 0 if none is waiting */
+  bool is_closing;       /* Its owner has closed it, but TCP still delivers what was written. */
   bool has_name;         /* A Unix socket has one if it listens or was accepted. */
 };
 

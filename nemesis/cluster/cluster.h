@@ -230,9 +230,9 @@ int cluster_wrong_state(const struct cluster_node *node, const char *what, struc
 int cluster_kill_many(struct cluster *cluster, const bool *nodes, struct error *error);
 int cluster_pause_many(struct cluster *cluster, const bool *nodes, struct error *error);
 
-/* Applies `shape` to packets from b to a if shaped[a * nodes + b] is true, and removes shaping from all other
- * links. A NULL shape clears all links; queued packets are delivered or dropped. Links to clients are never
- * shaped. */
+/* Applies `shape` to the links in `shaped` (see link_selector()), and removes shaping from all others. A NULL
+ * shape clears all links; queued packets are delivered or dropped. Those of clients need CAN_SHAPE_CLIENTS.
+ */
 int cluster_shape_links(struct cluster *cluster, const struct link_shape *shape, const bool *shaped,
                         struct error *error);
 /* Returns the number of shapes that the kernel or the switch reports, and the packet counters since shaping

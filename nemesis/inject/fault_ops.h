@@ -33,7 +33,7 @@ struct fault_ops {
 const struct fault_ops *fault_ops_of(const struct fault *fault);
 
 extern const struct fault_ops partition_ops, stall_ops, pause_ops, kill_ops, stop_ops, rolling_restart_ops,
-    kill_loop_ops, old_build_ops, limit_ops, processor_ops, shape_ops, slow_close_ops, flap_ops,
+    kill_loop_ops, old_build_ops, limit_ops, processor_ops, shape_ops, slow_close_ops, flap_ops, clients_ops,
     clock_fault_ops, strobe_ops, power_loss_ops, disk_fault_ops, rot_ops, snapshot_fault_ops, membership_ops,
     membership_cut_ops, zookeeper_cut_ops, zookeeper_kill_ops, zookeeper_pause_ops, store_fault_ops,
     command_ops, crash_point_ops, upgrade_ops;

@@ -1,4 +1,4 @@
-/* link.c: shapes the traffic between nodes according to the aim's parameters. */
+/* link.c: shapes the traffic between nodes, or with their clients, according to the aim's parameters. */
 #include <math.h>
 
 #include "nemesis/inject/fault_ops.h"
@@ -53,6 +53,20 @@ static size_t measure(struct cluster *cluster, const struct aim *aim,
 }
 
 const struct fault_ops shape_ops = {.install = install, .measure = measure, .heal = heal};
+
+/* ---- The links of clients ---- */
+
+static int install_at_clients(struct cluster *cluster, const struct aim *aim, struct error *error) {
+  const size_t nodes = cluster_size(cluster);
+  const struct link_shape dead = {.loss = 1}, shape = shape_of(aim, cluster->speed);
+  bool shaped[CLUSTER_NODES_MAX * CLUSTER_NODES_MAX] = {0};
+  for (size_t i = 0; i < nodes; i++)
+    shaped[i * nodes + i] = aim->targets[i];
+  return cluster_shape_links(cluster, aim->fault->kind == FAULT_LINK_CLIENTS_CUT ? &dead : &shape, shaped,
+                             error);
+}
+
+const struct fault_ops clients_ops = {.install = install_at_clients, .measure = measure, .heal = heal};
 
 /* ---- Slow close ----
  *

@@ -2,7 +2,7 @@
  *
  * The parameters have the same meaning as in tc-netem(8). They are applied by the kernel's sch_netem
  * (netem.h) or, if that is missing, by Assay's own switch (tap_switch.h). A shape applies to one direction of
- * one link. Frames to and from clients are never shaped. */
+ * one link. The link between a node and its clients is shaped in both directions or in none. */
 #ifndef ASSAY_NEMESIS_LINK_H
 #define ASSAY_NEMESIS_LINK_H
 
@@ -40,6 +40,13 @@ struct link_counters {
   uint64_t delayed;
   uint64_t overflowed; /* Frames dropped because the queue was full. */
 };
+
+/* Returns the place in an array `shaped` that selects the frames from one port to another. The ports are the
+ * nodes, and then the clients. shaped[a * nodes + b] selects the frames from b to a, and shaped[a * nodes +
+ * a] those between a and the clients. */
+static inline size_t link_selector(size_t nodes, size_t from, size_t to) {
+  return (to < nodes ? to : from) * nodes + (from < nodes ? from : to);
+}
 
 /* Returns the shape that has no effect. */
 struct link_shape link_shape_plain(void);

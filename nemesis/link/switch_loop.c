@@ -91,8 +91,8 @@ static void forward(struct loop *loop, size_t from, unsigned char *frame, size_t
   const size_t to = loop->port_by_last_byte[frame[5]];
   if (to == NO_PORT || to == from || memcmp(loop->setup->ports[to].mac, frame, MAC_BYTES) != 0)
     loop->stray++;
-  else if (loop->shaping && from < nodes && to < nodes && loop->shaped[to * nodes + from] && is_ipv4(frame))
-    apply_shape(loop, to * nodes + from, frame, size);
+  else if (loop->shaping && loop->shaped[link_selector(nodes, from, to)] && is_ipv4(frame))
+    apply_shape(loop, to * nodes + (from < nodes ? from : to), frame, size);
   else
     deliver(loop, to, frame, size);
 }
@@ -126,7 +126,7 @@ static void change_shape(struct loop *loop, const struct switch_command *command
   const size_t links = loop->setup->nodes * loop->setup->nodes;
   const bool shaping = !link_shape_is_plain(&command->shape);
   if (shaping && !loop->shaping)
-    for (size_t i = 0; i < links; i++)
+    for (size_t i = 0; i < ARRAY_SIZE(loop->shapers); i++)
       loop->shapers[i].counters = (struct link_counters){0};
   if (!shaping)
     deliver_due(loop, INT64_MAX);
@@ -141,7 +141,7 @@ static void answer(struct loop *loop, const struct switch_command *command) {
                                  .refused = loop->refused,
                                  .stray = loop->stray,
                                  .waiting = departures_count(loop->departures)};
-  for (size_t i = 0; i < loop->setup->nodes * loop->setup->nodes; i++) {
+  for (size_t i = 0; i < ARRAY_SIZE(loop->shapers); i++) {
     report.links[i] = loop->shapers[i].counters;
     report.shaped += loop->shaping && loop->shaped[i];
   }
@@ -198,7 +198,7 @@ static void loop_open(struct loop *loop, const struct switch_setup *setup) {
     loop->port_by_last_byte[setup->ports[i].mac[MAC_BYTES - 1]] = i;
     watch(loop, setup->ports[i].cable, (uint32_t)i);
   }
-  for (size_t i = 0; i < setup->nodes * setup->nodes; i++)
+  for (size_t i = 0; i < ARRAY_SIZE(loop->shapers); i++)
     shaper_init(&loop->shapers[i], setup->seed, i);
   watch(loop, setup->control, CONTROL_EVENT);
 }

@@ -20,7 +20,9 @@
 #include "nemesis/link/tap.h"
 #include "nemesis/nemesis.h"
 
-#define SWITCH_LINKS_MAX (CLUSTER_NODES_MAX * CLUSTER_NODES_MAX)
+/* Each direction of a link has a number. Up to nodes * nodes, it is that of link_selector(), which for the
+ * clients means the frames to a node. Those from each node to the clients follow. */
+#define SWITCH_LINKS_MAX ((CLUSTER_NODES_MAX + 1) * CLUSTER_NODES_MAX)
 
 struct switch_port {
   int cable; /* Descriptor of the TAP device. */
@@ -41,7 +43,7 @@ struct switch_command {
   /* A shape without effect (link_shape_is_plain()) clears all links and delivers the queued frames at
    * once. */
   struct link_shape shape;
-  bool shaped[SWITCH_LINKS_MAX]; /* shaped[a * nodes + b] selects the frames from b to a. */
+  bool shaped[SWITCH_LINKS_MAX]; /* See link_selector(). */
 };
 
 struct switch_report {
@@ -52,8 +54,7 @@ struct switch_report {
   /* Number of frames dropped because their destination was unknown or was the sending port. */
   uint64_t stray;
   uint64_t waiting; /* Frames that are currently queued. */
-  /* Counters of each link since shaping was last turned on, indexed like `shaped` in struct
-   * switch_command. */
+  /* Counters of each link since shaping was last turned on, by its number */
   struct link_counters links[SWITCH_LINKS_MAX];
 };
 

@@ -26,7 +26,7 @@ int tap_switch_open(const struct tap_switch_options *options, struct tap_switch 
 /* Stops the process, which removes the interfaces of all its ports. Accepts NULL. */
 void tap_switch_close(struct tap_switch *tap_switch);
 
-/* Applies `shape` to frames from node b to node a if shaped[a * nodes + b] is true, and removes shaping from
+/* Applies `shape` to the links in `shaped` (see link_selector()), and removes shaping from
  * all other links. A NULL shape clears all links and delivers the queued frames. Waits for the switch's
  * response, usually 0.1 ms, and fails after 2 s. */
 int tap_switch_shape(struct tap_switch *tap_switch, const struct link_shape *shape, const bool *shaped,

@@ -53,6 +53,7 @@ static const char *host_lacks(const struct cluster *cluster, enum capability cap
   static const char *const reasons[CAPABILITIES] = {
       [CAN_FILTER] = "the host provider cannot cut links: use the netns provider",
       [CAN_SHAPE] = "the host provider cannot shape links: use the netns provider",
+      [CAN_SHAPE_CLIENTS] = "the host provider cannot shape links: use the netns provider",
   };
   if (capability == CAN_DISK)
     return local_disks_lack(local_disks(cluster));

@@ -137,6 +137,7 @@ static const char *netns_lacks(const struct cluster *cluster, enum capability ca
   case CAN_LIMIT:
     return NULL;
   case CAN_SHAPE:
+  case CAN_SHAPE_CLIENTS:
     return netns_links_lack_shapes(netns->links);
   case CAN_CLOCK:
     return local_lacks_clock(cluster);

@@ -25,9 +25,10 @@ struct netns_links {
   int networks[CLUSTER_NODES_MAX];
   struct nl_sock *socket; /* Netlink socket in the namespace `home`. */
   struct tap_switch *tap_switch;
-  bool has_netem;                         /* `netem` has a handle for each node. */
-  struct netem *netem[CLUSTER_NODES_MAX]; /* Traffic shaping on each node's eth0. */
-  struct error lack;                      /* Why links cannot be shaped. The code is 0 if they can. */
+  bool has_netem; /* `netem` has all its handles. */
+  /* Traffic shaping on each node's eth0, and then on the clients' interface */
+  struct netem *netem[CLUSTER_NODES_MAX + 1];
+  struct error lack; /* Why links cannot be shaped. The code is 0 if they can. */
 };
 
 /* Builds a host's locally administered MAC address. */
@@ -112,6 +113,8 @@ static void open_netem(struct netns_links *links) {
       status = netem_open(NODE_INTERFACE, &links->netem[i], &links->lack);
     network_enter(links->home);
   }
+  if (status == 0)
+    status = netem_open(CLIENTS_INTERFACE, &links->netem[links->nodes], &links->lack);
   links->has_netem = status == 0;
   if (status != 0) {
     const struct error found = links->lack;
@@ -120,18 +123,24 @@ static void open_netem(struct netns_links *links) {
   }
 }
 
+static struct in_addr address_of(const struct netns_links *links, size_t port) {
+  char host[16];
+  struct in_addr address;
+  netns_links_host(port < links->nodes ? port : CLIENTS_HOST - 1, host, sizeof host);
+  inet_pton(AF_INET, host, &address);
+  return address;
+}
+
+/* The nodes' frames to each other are bridged, so they do not pass the queue of the clients' interface. */
 static int shape_netem(struct netns_links *links, const struct link_shape *shape, const bool *shaped,
                        struct error *error) {
   int status = 0;
-  for (size_t from = 0; from < links->nodes && status == 0; from++) {
+  for (size_t from = 0; from <= links->nodes && status == 0; from++) {
     struct in_addr hosts[CLUSTER_NODES_MAX];
     size_t count = 0;
-    for (size_t to = 0; shape && to < links->nodes; to++) {
-      char host[16];
-      netns_links_host(to, host, sizeof host);
-      if (to != from && shaped[to * links->nodes + from])
-        inet_pton(AF_INET, host, &hosts[count++]);
-    }
+    for (size_t to = 0; shape && to <= links->nodes; to++)
+      if (to != from && shaped[link_selector(links->nodes, from, to)])
+        hosts[count++] = address_of(links, to);
     status = count > 0 ? netem_set(links->netem[from], shape, hosts, count, error)
                        : netem_clear(links->netem[from], error);
   }
@@ -141,7 +150,7 @@ static int shape_netem(struct netns_links *links, const struct link_shape *shape
 static int count_netem(struct netns_links *links, size_t *shaped, struct link_counters *counters,
                        struct error *error) {
   int status = 0;
-  for (size_t i = 0; i < links->nodes && status == 0; i++) {
+  for (size_t i = 0; i <= links->nodes && status == 0; i++) {
     size_t count;
     struct link_counters of_node;
     status = netem_count(links->netem[i], &count, &of_node, error);
@@ -186,7 +195,7 @@ static int count_tap(struct netns_links *links, size_t *shaped, struct link_coun
   if (status != 0)
     return status;
   *shaped = report.shaped;
-  for (size_t i = 0; i < links->nodes * links->nodes; i++)
+  for (size_t i = 0; i < ARRAY_SIZE(report.links); i++)
     link_counters_add(counters, &report.links[i]);
   return 0;
 }
@@ -265,7 +274,7 @@ static void remove_veth(struct netns_links *links) {
 void netns_links_close(struct netns_links *links) {
   if (!links)
     return;
-  for (size_t i = 0; i < links->nodes; i++)
+  for (size_t i = 0; i <= links->nodes; i++)
     netem_close(links->netem[i]);
   tap_switch_close(links->tap_switch);
   if (links->socket && links->veth)

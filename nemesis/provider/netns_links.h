@@ -43,7 +43,7 @@ const char *netns_links_lack_shapes(const struct netns_links *links);
 /* Returns "veth", "netem" (veth with traffic shaping) or "tap". */
 const char *netns_links_kind(const struct netns_links *links);
 
-/* Applies `shape` to frames from node b to node a if shaped[a * nodes + b] is true, and removes shaping from
+/* Applies `shape` to the links in `shaped` (see link_selector()), and removes shaping from
  * all other links. A NULL shape clears all links. Returns after the kernel or the switch has confirmed the
  * change. */
 int netns_links_shape(struct netns_links *links, const struct link_shape *shape, const bool *shaped,

@@ -261,6 +261,8 @@ static void ssh_close(struct cluster *cluster) {
 
 static const char *ssh_lacks(const struct cluster *cluster, enum capability capability) {
   const struct ssh *ssh = cluster->provider;
+  if (capability == CAN_SHAPE_CLIENTS)
+    return "the clients share their links with the ssh connections: use the netns provider";
   return ssh->lacks[capability][0] == '\0' ? NULL : ssh->lacks[capability];
 }
 

@@ -54,6 +54,8 @@ enum fault_kind {
   FAULT_LINK_SHAPE, /* Packets are lost, duplicated, corrupted or delayed. */
   FAULT_LINK_SLOW_CLOSE,
   FAULT_LINK_FLAP,
+  FAULT_LINK_CLIENTS, /* The packets between the targets and their clients are delayed or slowed. */
+  FAULT_LINK_CLIENTS_CUT,
   FAULT_CLOCK_STROBE,
   FAULT_DISK_QUOTA,
   FAULT_DISK_ERROR_WRITE,

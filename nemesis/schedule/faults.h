@@ -15,24 +15,27 @@
 
 #define CLUSTER_NODES_MAX 9
 
+#define LINK_CLIENTS "link-clients-" /* It begins the name of each fault on the links of clients. */
+
 /* Features that a cluster may support and that faults may need. Sending signals to processes is always
  * possible. */
 enum capability {
-  CAN_FILTER,    /* Drop packets between nodes. */
-  CAN_SHAPE,     /* Delay, drop, duplicate, reorder, corrupt and rate-limit packets. */
-  CAN_DISK,      /* Inject disk errors and discard unsynced data. */
-  CAN_CLOCK,     /* Shift a node's clock. */
-  CAN_LIMIT,     /* Limit memory, CPU time or file descriptors. */
-  CAN_OLD_BUILD, /* Start nodes with an older build. */
-  CAN_SNAPSHOT,  /* Make nodes take a snapshot every few hundred entries. */
-  CAN_TRANSFER,  /* Transfer leadership to another node. */
-  CAN_MEMBERS,   /* Change the membership of the journal. */
-  CAN_SPARE,     /* Start an additional node. */
-  CAN_ZOOKEEPER, /* Inject faults into the ZooKeeper servers (one per node). */
-  CAN_STORE,     /* Inject faults into the store that all masters share. */
-  CAN_PLACES,    /* Hold a node at a file operation. */
-  CAN_DEMOTE,    /* Make a member a standby. */
-  CAN_UPGRADE,   /* Start the cluster with an older build. */
+  CAN_FILTER,        /* Drop packets between nodes. */
+  CAN_SHAPE,         /* Delay, drop, duplicate, reorder, corrupt and rate-limit packets. */
+  CAN_DISK,          /* Inject disk errors and discard unsynced data. */
+  CAN_CLOCK,         /* Shift a node's clock. */
+  CAN_LIMIT,         /* Limit memory, CPU time or file descriptors. */
+  CAN_OLD_BUILD,     /* Start nodes with an older build. */
+  CAN_SNAPSHOT,      /* Make nodes take a snapshot every few hundred entries. */
+  CAN_TRANSFER,      /* Transfer leadership to another node. */
+  CAN_MEMBERS,       /* Change the membership of the journal. */
+  CAN_SPARE,         /* Start an additional node. */
+  CAN_ZOOKEEPER,     /* Inject faults into the ZooKeeper servers (one per node). */
+  CAN_STORE,         /* Inject faults into the store that all masters share. */
+  CAN_PLACES,        /* Hold a node at a file operation. */
+  CAN_DEMOTE,        /* Make a member a standby. */
+  CAN_UPGRADE,       /* Start the cluster with an older build. */
+  CAN_SHAPE_CLIENTS, /* Shape the packets between a node and its clients. */
   CAPABILITIES,
 };
 #define CAPABILITY_BIT(capability) (1u << (capability))

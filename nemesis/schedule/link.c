@@ -1,5 +1,5 @@
 /* link.c: faults that degrade the links between nodes with delay, loss, low bandwidth, reordering or
- * flapping. Links to clients are never affected.
+ * flapping. The faults link-clients-* do that to the links between some nodes and all clients.
  *
  * The location and the severity are chosen independently: the same loss rate around the primary, on one
  * direction of one node's links, or on all links makes three different tests. The severity is stored in the
@@ -80,6 +80,20 @@ static int aim_delay(const struct aiming *aiming) {
   return 0;
 }
 
+/* Picks the primary or another node that serves clients, and in one of four faults all of them. */
+static int aim_at_served(const struct aiming *aiming) {
+  struct facts served = *aiming->facts;
+  struct aiming among = *aiming;
+  among.facts = &served;
+  for (size_t i = 0; i < served.nodes && served.roles.count > 0; i++)
+    served.free[i] = served.free[i] && served.roles.serves[served.roles.of[i]];
+  const bool takes_all = random_chance(aiming->random, 0.25);
+  const int status = aim_at_primary_or_one(&among);
+  for (size_t i = 0; i < served.nodes && takes_all; i++)
+    aiming->aim->targets[i] |= served.free[i];
+  return status;
+}
+
 #define THROTTLE_EVERY_NS (250 * NS_PER_MS)
 #define FLAP_TICK_MS 50
 
@@ -87,6 +101,12 @@ static int aim_delay(const struct aiming *aiming) {
 #define LINK_AIMED(suffix, summary, aim_function)                                                            \
   .description = {"link-" suffix, "link", summary}, .needs = CAPABILITY_BIT(CAN_SHAPE),                      \
   .touches = TOUCHES_SHAPES, .nodes_min = 2, .aim = aim_function
+
+/* Assay's own queries and commands use the clients' links, so other faults could not be aimed meanwhile. */
+#define CLIENTS(suffix, summary)                                                                             \
+  .description = {LINK_CLIENTS suffix, "link", summary},                                                     \
+  .needs = CAPABILITY_BIT(CAN_SHAPE) | CAPABILITY_BIT(CAN_SHAPE_CLIENTS), .touches = TOUCHES_SHAPES,         \
+  .alone = true, .aim = aim_at_served
 
 static const struct fault faults[] = {
     /* The delay ranges from too short to affect a heartbeat to longer than an election timeout. */
@@ -116,5 +136,11 @@ static const struct fault faults[] = {
                  {"duplicate_percent", DRAW_LOG, 0.5, 20},
                  {"reorder_percent", DRAW_LOG, 1, 30},
                  {"corrupt_percent", DRAW_LOG, 0.2, 5}}},
+    /* The longest delays exceed the default timeout, so a request arrives after its client has given up. */
+    {CLIENTS("delay", "delay packets between nodes and their clients by 20 ms to 3 s"),
+     .kind = FAULT_LINK_CLIENTS, .numbers = {{"delay_ms", DRAW_LOG, 20, 3000}}},
+    {CLIENTS("rate", "limit the bandwidth between nodes and their clients to 2 to 200 kB/s"),
+     .kind = FAULT_LINK_CLIENTS, .numbers = {{"rate_kb_per_s", DRAW_LOG, 2, 200}}},
+    {CLIENTS("cut", "drop all packets between nodes and their clients"), .kind = FAULT_LINK_CLIENTS_CUT},
 };
 const struct fault_table link_faults = {faults, ARRAY_SIZE(faults)};

@@ -12,12 +12,13 @@ static const struct fault_mix mixes[] = {
      "the basic faults that every replicated service must tolerate"},
     {"survivable",
      "partition,pause,kill,stop-primary,stop-one,pause-long,kill-rolling,kill-loop,link-delay,link-loss,"
-     "link-duplicate,link-reorder,link-rate,link-slow-close,link-flap,disk-power-loss-one,"
+     "link-duplicate,link-reorder,link-rate,link-slow-close,link-flap,link-clients-delay,link-clients-rate,"
+     "link-clients-cut,disk-power-loss-one,"
      "disk-power-loss-primary,disk-power-loss-minority,disk-power-loss-majority,disk-power-loss-all,"
      "disk-slow-one,disk-slow-primary,disk-slow-all,resource-processor,membership-transfer",
      0, 0, "the default of a search: no wrong clocks, I/O errors or corruption"},
     {"process", "pause,kill,lifecycle", 0, 0, "all process faults"},
-    {"network", "partition,link", 0, 0, "all network faults between nodes"},
+    {"network", "partition,link", 0, 0, "all network faults"},
     {"time", "clock,pause,partition", 0, 0, "wrong clocks, and processes that are paused during elections"},
     {"storage", "disk,kill", 0, 0, "disks that fail, fill up and lose data"},
     {"journal", "disk,kill,snapshot,partition", 0, 0, "faults that stress the log and its snapshots"},

@@ -181,7 +181,7 @@ static int read_links(const struct script_place *place, const json_t *value, con
     for (size_t other = 0; other < CLUSTER_NODES_MAX; other++)
       if (named[other] && grudge)
         entry->links[node * CLUSTER_NODES_MAX + other] = false;
-      else if (named[other])
+      else if (named[other] && other != node) /* That place selects the link to the clients. */
         entry->links[other * CLUSTER_NODES_MAX + node] = true;
   }
   return 0;

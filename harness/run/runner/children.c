@@ -70,6 +70,9 @@ static void handle_fault(struct runner *runner, const json_t *event) {
   runner_extend_heal(runner);
   runner_note_overtime(runner, event);
   runner->had_network_fault |= json_object_get(event, "grudge") || json_object_get(event, "links");
+  runner->had_clients_fault |=
+      strcmp(phase, "installed") == 0 &&
+      text_begins(text_of(document_string(event, "fault", "")), text_of(LINK_CLIENTS));
   runner->had_fault |= strcmp(phase, "installed") == 0;
   if (strcmp(phase, "installed") == 0 && runner->fault_count < FAULTS_SHOWN_MAX)
     memcpy(runner->faults[runner->fault_count++], text, sizeof text);

@@ -64,7 +64,7 @@ static void add_sockets(const struct inspector *inspector, struct inspector_node
     const struct socket_entry *socket = &sockets.items[i];
     node->found.listens |= socket->kind == SOCKET_LISTENER && socket->port == node->port;
     node->found.listens_anywhere |= socket->kind == SOCKET_LISTENER;
-    if (socket->retransmit_ns > 0)
+    if (socket->retransmit_ns > 0 && !socket->is_closing)
       node->found.retransmit_ns = MAX(node->found.retransmit_ns, now_ns + socket->retransmit_ns);
   }
   free(sockets.items);
@@ -103,9 +103,22 @@ static void find_work(struct inspector *inspector, DIR *processes, const struct 
   }
 }
 
+/* The clients are in this process's namespace. A request still arrives after its client has given up and
+ * closed the connection. */
+static void find_late_requests(struct inspector *inspector) {
+  const struct sockets sockets = sockets_of_network(-1, SOCKET_CONNECTION);
+  int64_t latest_ns = 0;
+  for (size_t i = 0; i < sockets.count; i++)
+    latest_ns = MAX(latest_ns, sockets.items[i].retransmit_ns);
+  inspector->clients_retransmit_ns = latest_ns > 0 ? time_monotonic_ns() + latest_ns : 0;
+  free(sockets.items);
+}
+
 static void look(uv_work_t *job) {
   struct inspector *inspector = CONTAINER_OF(job, struct inspector, job);
   struct networks networks[CLUSTER_NODES_MAX] = {0};
+  if (inspector->topics & SURVEY_CLIENTS)
+    find_late_requests(inspector);
   DIR *processes = opendir("/proc");
   if (!processes)
     return;

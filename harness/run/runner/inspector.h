@@ -31,7 +31,7 @@ struct inspector_node {
 };
 
 /* What a survey looks for, apart from listeners. */
-enum inspector_topic { SURVEY_RETRANSMISSIONS = 1, SURVEY_WORK = 2 };
+enum inspector_topic { SURVEY_RETRANSMISSIONS = 1, SURVEY_WORK = 2, SURVEY_CLIENTS = 4 };
 
 /* The owner sets the first four members of a zeroed struct, which must stay valid until the loop has ended.
  */
@@ -42,6 +42,7 @@ struct inspector {
   void *context;
   struct inspector_node nodes[CLUSTER_NODES_MAX];
   size_t count;
+  int64_t clients_retransmit_ns; /* For SURVEY_CLIENTS: as in struct node_view. Valid during `done`. */
   uv_work_t job;
   bool is_running;
   bool is_outdated;        /* The survey in progress began before inspector_forget(). */

@@ -88,7 +88,7 @@ struct runner {
   uint64_t term;
   char faults[FAULTS_SHOWN_MAX][96];
   size_t fault_count;
-  bool had_fault, had_network_fault, awaited_clocks;
+  bool had_fault, had_network_fault, had_clients_fault, awaited_clocks;
   bool awaits_write; /* the load has begun, but its time counts only from the first successful write */
   size_t crashes;
   struct log_message last_crash;

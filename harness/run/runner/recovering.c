@@ -36,7 +36,9 @@ static void allow_until(struct runner *runner, int64_t until_ns) {
 void runner_begin_recovery(struct runner *runner) {
   const struct settings *settings = runner->plan->settings;
   const int64_t now_ns = time_running_ns();
-  if (runner->had_network_fault && !settings->cluster.system->traits.recovers_promptly)
+  if (runner->had_clients_fault)
+    inspector_request(&runner->inspector, SURVEY_RETRANSMISSIONS | SURVEY_CLIENTS);
+  else if (runner->had_network_fault && !settings->cluster.system->traits.recovers_promptly)
     inspector_request(&runner->inspector, SURVEY_RETRANSMISSIONS);
   runner->recovery_limit = (struct recovery_limit){.began_ns = now_ns, .period_ns = settings->live_within_ns};
   runner->look_due_ns = now_ns + settings->live_within_ns / FIRST_LOOK_DIVISOR;
@@ -76,6 +78,8 @@ static void take_work(struct runner *runner) {
 
 void runner_take_survey(void *context, unsigned topics) {
   struct runner *runner = context;
+  if (topics & SURVEY_CLIENTS)
+    runner->retransmit_ns = MAX(runner->retransmit_ns, runner->inspector.clients_retransmit_ns);
   if (topics & SURVEY_RETRANSMISSIONS) {
     for (size_t node = 0; node < runner->inspector.count; node++)
       runner->retransmit_ns = MAX(runner->retransmit_ns, runner->inspector.nodes[node].view.retransmit_ns);

@@ -18,12 +18,22 @@ static const struct proof_table *const tables[] = {&partition_proofs, &process_p
                                                    &zookeeper_proofs, &store_proofs,    &crash_point_proofs};
 
 /* Indexed by enum capability. */
-static const char *const capability_names[] = {
-    [CAN_FILTER] = "filter",     [CAN_SHAPE] = "link",          [CAN_DISK] = "disk",
-    [CAN_CLOCK] = "clock",       [CAN_LIMIT] = "resource",      [CAN_OLD_BUILD] = "old-build",
-    [CAN_SNAPSHOT] = "snapshot", [CAN_TRANSFER] = "transfer",   [CAN_MEMBERS] = "members",
-    [CAN_SPARE] = "spare",       [CAN_ZOOKEEPER] = "zookeeper", [CAN_STORE] = "store",
-    [CAN_PLACES] = "places",     [CAN_DEMOTE] = "demote",       [CAN_UPGRADE] = "upgrade"};
+static const char *const capability_names[] = {[CAN_SHAPE_CLIENTS] = "clients-link",
+                                               [CAN_FILTER] = "filter",
+                                               [CAN_SHAPE] = "link",
+                                               [CAN_DISK] = "disk",
+                                               [CAN_CLOCK] = "clock",
+                                               [CAN_LIMIT] = "resource",
+                                               [CAN_OLD_BUILD] = "old-build",
+                                               [CAN_SNAPSHOT] = "snapshot",
+                                               [CAN_TRANSFER] = "transfer",
+                                               [CAN_MEMBERS] = "members",
+                                               [CAN_SPARE] = "spare",
+                                               [CAN_ZOOKEEPER] = "zookeeper",
+                                               [CAN_STORE] = "store",
+                                               [CAN_PLACES] = "places",
+                                               [CAN_DEMOTE] = "demote",
+                                               [CAN_UPGRADE] = "upgrade"};
 static_assert(ARRAY_SIZE(capability_names) == CAPABILITIES, "every capability needs a name");
 static const char *const verdict_names[VERDICTS] = {"broke off", "holds", "FALLS SHORT", "lacking"};
 
