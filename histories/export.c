@@ -47,6 +47,8 @@ static void add_settings(struct history *history, struct text initial, struct wo
   add_flag(flags, "keys", text_of(keys_names[history->keys]));
   add_flag(flags, "initial", initial);
   add_flag(flags, "empty", conventions->empty);
+  const struct retention_name retention = retention_name(conventions->retention);
+  add_flag(flags, "retention", text_of(retention.text[0] != '\0' ? retention.text : NULL));
   for (enum known_function function = 0; function < FUNCTION_OTHER; function++)
     if (conventions->returns[function] != RETURNS_GUESSED) {
       words_add(flags, "--returns");

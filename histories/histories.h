@@ -42,6 +42,8 @@ int answer_code_of(struct text name);
 /* What the system reported with a result. 0 means that it reported nothing. */
 struct hints {
   uint64_t commit, term;
+  /* What a call of a log had returned before it failed or timed out, as JSON. Its output is the error. */
+  struct text partial;
 };
 
 /* One operation. Operations with equal arguments or results may share those structs. The calls of a history
@@ -99,6 +101,10 @@ static inline uint64_t operation_commit(const struct operation *operation) {
 }
 static inline uint64_t operation_term(const struct operation *operation) {
   return operation->hints ? operation->hints->term : 0;
+}
+
+static inline struct text operation_partial(const struct operation *operation) {
+  return operation->hints ? operation->hints->partial : (struct text){0};
 }
 
 /* One line of the process "nemesis". */
@@ -213,7 +219,7 @@ void history_add_candidate(struct history *history, enum candidate_kind kind, st
 struct history *history_with_candidate(const struct history *history,
                                        const struct member_candidate *candidate);
 
-/* Sets the hints of one of the history's operations. */
+/* Sets the hints of one of the history's operations. They are copied deeply. */
 void history_set_hints(struct history *history, struct operation *operation, struct hints hints);
 
 /* Returns the family of the model that the history names, or else the one that its operations suggest. */
@@ -333,6 +339,8 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
                                 struct error *error);
 /* Sets whether later completions of calls are marked as those of final reads. */
 void history_writer_mark_final(struct history_writer *writer, bool is_final);
+/* Adds a partial result (struct hints) to the next completion of a call. It must be valid until then. */
+void history_writer_add_partial(struct history_writer *writer, struct text partial);
 /* Writes a nemesis event of type "invoke" if `start` is true, and "info" otherwise. `value` is JSON text or
  * NULL. */
 int history_write_nemesis(struct history_writer *writer, bool start, const char *f, const char *value,

@@ -204,7 +204,8 @@ void history_complete(struct history *history, size_t position, enum outcome out
 
 void history_set_hints(struct history *history, struct operation *operation, struct hints hints) {
   operation->hints = NULL;
-  if (hints.commit != 0 || hints.term != 0)
+  hints.partial = history_copy_text(history, hints.partial.data, hints.partial.size);
+  if (hints.commit != 0 || hints.term != 0 || hints.partial.data)
     operation->hints = memcpy(history_allocate(history, sizeof hints), &hints, sizeof hints);
 }
 

@@ -29,6 +29,9 @@ void history_flags_declare(struct history_flags *history, struct flag *flags) {
        "the initial value of each object, such as 0, or a list for a set or queue (default: from "
        "the history, or empty)",
        0, 0},
+      {"retention", FLAG_STRING, &history->retention, "RULE",
+       "what a log may drop without a trim: all but the newest N entries, or any; add ,shared if the keys are in one log (default: from the history, or nothing)",
+       0, 0},
       {"returns", FLAG_LIST, &history->returns, "F=MEANING",
        "what a write returns, such as put=previous: previous, changed, written, success, token, unique or ignored",
        0, 0},
@@ -201,6 +204,8 @@ int history_flags_take(struct history_flags *history, struct error *error) {
       (history->consistency &&
        consistency_parse("--consistency", text_of(history->consistency),
                          &history->reading.dialect.conventions.consistency, error) != 0) ||
+      (history->retention && retention_parse("--retention", text_of(history->retention),
+                                             &history->reading.dialect.conventions.retention, error) != 0) ||
       take_value("initial", history->given_initial, &history->json, error) != 0 ||
       take_value("empty", history->empty, &history->empty_json, error) != 0 ||
       take_members(history, error) != 0 || take_functions(history, error) != 0 ||
@@ -217,7 +222,7 @@ int history_flags_take(struct history_flags *history, struct error *error) {
 bool history_flags_any(const struct history_flags *history) {
   return history->model_command || history->check_command || history->format || history->keys ||
          history->given_initial || history->reading.model || history->empty || history->consistency ||
-         history->time_unit || history->reading.merges_by_time ||
+         history->retention || history->time_unit || history->reading.merges_by_time ||
          history->members.count + history->functions.count + history->returns.count + history->errors.count >
              0 ||
          history->reading.dialect.conventions.missing_is_null;

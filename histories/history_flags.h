@@ -4,12 +4,12 @@
 
 #include "histories/histories.h"
 
-#define HISTORY_FLAGS 16u
+#define HISTORY_FLAGS 17u
 #define PROGRAM_FLAGS 2u /* The last of them, which assay-verify and `assay export` do not have */
 
 /* Must be zero-initialised. */
 struct history_flags {
-  const char *format, *keys, *given_initial, *empty, *consistency,
+  const char *format, *keys, *given_initial, *empty, *consistency, *retention,
       *time_unit; /* The flags' raw values, or NULL */
   const char *model_command, *check_command;
   int64_t model_timeout_ns; /* 0 for the default */

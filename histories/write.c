@@ -12,6 +12,7 @@
 struct history_writer {
   struct output output;
   uint64_t next_index;
+  struct text partial;
   bool is_final;
   struct error failure; /* The first write error; its code is 0 if there was none */
 };
@@ -82,8 +83,11 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
                                 struct error *error) {
   if (writer->failure.code)
     return still_failed(writer, error);
+  const struct hints hints = {.partial = writer->partial};
+  writer->partial = (struct text){0};
   const struct operation call = {.arguments = arguments,
                                  .answer = answer,
+                                 .hints = &hints,
                                  .outcome = outcome,
                                  .is_final = writer->is_final,
                                  .node = node,
@@ -96,6 +100,10 @@ int history_write_answered_call(struct history_writer *writer, int64_t process,
 
 void history_writer_mark_final(struct history_writer *writer, bool is_final) {
   writer->is_final = is_final;
+}
+
+void history_writer_add_partial(struct history_writer *writer, struct text partial) {
+  writer->partial = partial;
 }
 
 int history_write_nemesis(struct history_writer *writer, bool start, const char *f, const char *value,
@@ -229,6 +237,9 @@ static void append_conventions(struct bytes *header, const struct conventions *c
     bytes_append_u8(header, '}');
   if (conventions->empty.data)
     bytes_append_format(header, ",\"empty\":%.*s", (int)conventions->empty.size, conventions->empty.data);
+  const struct retention_name retention = retention_name(conventions->retention);
+  if (retention.text[0] != '\0')
+    bytes_append_format(header, ",\"retention\":\"%s\"", retention.text);
 }
 
 void history_rewrite_header(struct history *history, struct text initial) {
@@ -240,7 +251,7 @@ void history_rewrite_header(struct history *history, struct text initial) {
     bytes_append_format(&header, ",\"keys\":\"%s\"", keys_names[history->keys]);
   append_conventions(&header, &history->conventions);
   member_append(&header, text_of("initial"), initial);
-  append_members(&header, history->header, " history model keys initial returns empty ");
+  append_members(&header, history->header, " history model keys initial returns empty retention ");
   bytes_append_u8(&header, '}');
   history->header = history_copy_text(history, (const char *)header.data, header.size);
   bytes_free(&header);

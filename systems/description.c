@@ -40,6 +40,7 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"model", FLAG_STRING, &system->model, NULL, NULL, 0, 0}, .syntax = VALUE_WORD},
       {{"model-command", FLAG_STRING, &system->model_command}, .syntax = VALUE_COMMAND},
       {{"bank-total", FLAG_INT, &system->bank_total, NULL, NULL, 1, 9e15}, .syntax = VALUE_NUMBER},
+      {{"retention", FLAG_STRING, &reading->retention}, .syntax = VALUE_LIST},
       {{"reads", FLAG_STRING, &reading->reads}, .syntax = VALUE_LIST},
       {{"refusals", FLAG_STRING, &reading->refusals}, .syntax = VALUE_LIST},
       {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
@@ -277,30 +278,33 @@ static int find_builtin(const struct reading *reading, struct system_description
   if (text_equal(text_make(name, strcspn(name, BLANKS)), text_of("posix")))
     return use_builtin_posix(&reading->source, line_of(reading, "client"), system,
                              name + 5 + strspn(name + 5, BLANKS));
-  const int status = check_word(reading, "client", name, clients, ARRAY_SIZE(clients));
+  int status = check_word(reading, "client", name, clients, ARRAY_SIZE(clients));
   /* The reference master needs no client command: Assay's client processes use its protocol directly. */
   system->ours = strcmp(name, "assay") == 0;
   if (system->ours) {
     system->traits = reference_traits;
     return status;
   }
-  const char *versions = "";
-  for (size_t i = 0; i < system->models.count && status == 0; i++) {
-    const enum model_id model = model_named(text_of(system->models.items[i]));
-    const bool has_versions = model == MODEL_VERSIONED_KEY_VALUE;
-    if (model == MODEL_COUNTER || model == MODEL_S3 || model_is_chosen(system->models.items[i]) ||
-        model == MODEL_POSIX || family_of(model_traits(text_of(system->models.items[i])))->has_offsets ||
-        (has_versions && strcmp(name, "etcd") != 0))
-      return REFUSE(reading, line_of(reading, "client"),
-                    "the built-in client %s does not support the model %s; write a client for it", name,
-                    system->models.items[i]);
-    if (has_versions)
-      versions = system->models.count == 1
-                     ? " --versions"
-                     : " $([ $ASSAY_WORKLOAD != versioned-key-value ] || echo --versions)";
-  }
   struct bytes command = {0};
-  bytes_append_format(&command, "exec \"$ASSAY\" system client %s%s", name, versions);
+  bytes_append_format(&command, "exec \"$ASSAY\" system client %s", name);
+  for (size_t i = 0; i < system->models.count && status == 0; i++) {
+    const char *listed = system->models.items[i];
+    const enum model_id model = model_named(text_of(listed));
+    /* The flag with which the client of etcd serves a model that the others lack */
+    const char *flag = model == MODEL_VERSIONED_KEY_VALUE ? "--versions"
+                       : model == MODEL_CHANGE_STREAM     ? "--changes"
+                                                          : NULL;
+    if (flag ? strcmp(name, "etcd") != 0
+             : model == MODEL_COUNTER || model == MODEL_S3 || model_is_chosen(listed) ||
+                   model == MODEL_POSIX || family_of(model_traits(text_of(listed)))->has_offsets)
+      status =
+          REFUSE(reading, line_of(reading, "client"),
+                 "the built-in client %s does not support the model %s; write a client for it", name, listed);
+    else if (flag && system->models.count == 1)
+      bytes_append_format(&command, " %s", flag);
+    else if (flag)
+      bytes_append_format(&command, " $([ $ASSAY_WORKLOAD != %s ] || echo %s)", listed, flag);
+  }
   bytes_append_u8(&command, 0);
   free(system->client);
   system->client = (char *)command.data;
@@ -444,6 +448,20 @@ static int check_corrupt(const struct reading *reading, const char *globs) {
       globs);
 }
 
+static int check_retention(const struct reading *reading, struct system_description *system) {
+  const int line = line_of(reading, "retention");
+  struct error problem;
+  bool has_log = false;
+  for (size_t i = 0; i < system->models.count; i++)
+    has_log |= family_of(model_traits(text_of(system->models.items[i])))->has_offsets;
+  if (!has_log)
+    return REFUSE(reading, line,
+                  "retention is for logs: add log or change-stream to the key model, or remove this line");
+  if (retention_parse("retention", text_of(reading->retention), &system->retention, &problem) != 0)
+    return REFUSE(reading, line, "%s", problem.message);
+  return 0;
+}
+
 static int check(const struct reading *reading, struct system_description *system) {
   if (reading->external && check_external(reading, system) != 0)
     return ERR_BAD_INPUT;
@@ -470,6 +488,8 @@ static int check(const struct reading *reading, struct system_description *syste
     status = check_faults(reading, system);
   if (status == 0 && system->corrupt)
     status = check_corrupt(reading, system->corrupt);
+  if (status == 0 && reading->retention)
+    status = check_retention(reading, system);
   if (status == 0 && reading->questions)
     status = check_questions(reading, system);
   if (status == 0 && reading->variables)

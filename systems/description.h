@@ -8,6 +8,7 @@
 
 #include "base/base.h"
 #include "base/containers/words.h"
+#include "base/operations/retention.h"
 
 #define SYSTEM_NODES_MAX 9
 #define SYSTEM_TASKS_MAX 8
@@ -112,8 +113,9 @@ struct system_description {
   char *model_command;   /* the program of the model PROGRAM_MODEL_NAME, or NULL */
   struct words refusals; /* the errors that are normal answers in the built-in models */
   int64_t bank_total;    /* the sum of the balances in each key of the model bank; 0 if that is not listed */
-  int64_t clients;       /* maximum number of logical clients per `client` process */
-  char *snapshots;       /* extra node arguments that cause frequent snapshots, or NULL */
+  struct retention retention; /* what the listed logs may drop */
+  int64_t clients;            /* maximum number of logical clients per `client` process */
+  char *snapshots;            /* extra node arguments that cause frequent snapshots, or NULL */
   /* Names of the environment variables that configure the system. A run records their values. */
   struct words variables;
   int64_t nodes;         /* default number of nodes */

@@ -13,7 +13,7 @@ struct reading {
   int last_line;      /* where a missing key is reported */
   int line[KEYS_MAX]; /* line of each key; 0 if not seen yet */
   char *disk, *questions, *processes, *variables, *tmp, *environment, *needs, *external, *role, *client_roles,
-      *shared_directory, *access, *clock, *synced_start, *refusals, *reads;
+      *shared_directory, *access, *clock, *synced_start, *refusals, *reads, *retention;
   struct system_description *system;
   struct system_role defaults, *group; /* `group` is the role or task whose keys are being read */
   int role_line[SYSTEM_NODES_MAX];     /* the line of each `role` */

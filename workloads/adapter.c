@@ -50,7 +50,8 @@ struct adapter_call {
   struct bytes line;
   const struct arguments *args; /* Arguments of a file system operation; NULL for a call. */
   struct text steps;            /* The value of a transaction; otherwise absent. */
-  struct text log_function;     /* "append" or "poll"; otherwise absent. */
+  struct text log_function;     /* The function of a log or a change stream; otherwise absent. */
+  struct text partial;          /* See struct hints. It points into the response. */
   bool reads_mount;             /* Its success does not show that the node serves. */
   bool is_question;             /* See adapter_ask(). */
   int64_t submitted_ns;
@@ -137,7 +138,8 @@ static int end_call(struct adapter_program *program, struct adapter_call *call, 
   struct reply reply = {.outcome = outcome,
                         .answer = {.code = code, .value = payload},
                         .node = program->node + 1,
-                        .named_node = call->named_node};
+                        .named_node = call->named_node,
+                        .partial = call->partial};
   struct history *memory = call->args ? history_new() : NULL;
   const int status = memory ? answer_parse(payload, outcome, call->args, memory, &reply.answer, error) : 0;
   if (status == 0) {
@@ -219,6 +221,13 @@ static const char *check_steps(const struct adapter *adapter, const struct adapt
   return problem;
 }
 
+static const char *form_of_result(struct text log_function) {
+  if (function_answers(log_function))
+    return LOG_ENTRIES_FORM " from 0";
+  return text_equal(log_function, text_of("append")) ? LOG_OFFSET_FORM " and not negative"
+                                                     : LOG_CHANGE_FORM " and not negative";
+}
+
 /* Returns the pending call that a response belongs to, or NULL. */
 static struct adapter_call *find_call(const struct adapter_program *program,
                                       const struct parsed_response *response) {
@@ -256,10 +265,11 @@ static const char *take_answer(struct adapter_program *program, const struct par
                             : NULL;
   if (problem)
     return problem;
-  if (call->log_function.data && types[i].outcome == OUTCOME_OK &&
-      log_end_of(call->log_function, response->value) < 0)
-    return function_answers(call->log_function) ? LOG_ENTRIES_FORM " from 0"
-                                                : LOG_OFFSET_FORM " and not negative";
+  const int64_t end = call->log_function.data ? log_end_of(call->log_function, response->value) : 0;
+  if (end < 0 && types[i].outcome == OUTCOME_OK)
+    return form_of_result(call->log_function);
+  if (end > 0 && types[i].outcome != OUTCOME_OK)
+    call->partial = response->value;
   call->named_node = find_node(program->adapter, response->node);
   if (response->node.data && call->named_node == 0 && !response_may_name_node(response->node))
     return "\"node\" must be a name such as \"n1\", or an entry of NODES; rename a member that means something else";

@@ -16,6 +16,8 @@
 #define STUCK_FAILURES 8
 #define STUCK_NS (5 * NS_PER_S)
 #define STUCK_LOCKS_NS NS_PER_S
+#define TRIM_INTERVAL_MIN_MS 200
+#define TRIM_INTERVAL_MAX_MS 2000
 /* A racing operation is the best of 2^k candidates, where k is random from 0 to this value. */
 #define CANDIDATE_DOUBLINGS 4
 
@@ -36,11 +38,13 @@ struct generator {
   size_t note_count;
   struct cold_data cold;
   struct long_lived long_lived;
-  struct random cold_random; /* For the two above, which depend on timing and must not advance `random`. */
-  uint64_t numbers;          /* Number of calls of draw_number() so far. */
-  uint64_t largest_set;      /* Largest number of operations of any working set. */
-  unsigned unsupported;      /* See struct draw. */
-  struct bytes lacking;      /* The unsupported forms of file system operations (forms.c) or transactions. */
+  struct random
+      cold_random; /* For the two above and trims, which depend on timing and must not advance `random`. */
+  int64_t trim_due_ns;  /* 0 before the first write */
+  uint64_t numbers;     /* Number of calls of draw_number() so far. */
+  uint64_t largest_set; /* Largest number of operations of any working set. */
+  unsigned unsupported; /* See struct draw. */
+  struct bytes lacking; /* The unsupported forms of file system operations (forms.c) or transactions. */
   struct hash_table supported; /* The keys of support_key() for all requests that have succeeded. */
   /* Storage for the last generated operation and, for a batch, its items. */
   struct drawn_text text, item_texts[WORKLOAD_BATCH_MAX];
@@ -123,6 +127,8 @@ int generator_new(const struct generator_options *options, struct generator **ge
   made->cold_random = made->random;
   if (workload == &workload_s3.workload && !options->has_uploads)
     s3_leave_out("multipart", &made->unsupported);
+  if (family_of(made->model)->has_offsets && !options->requests_trims)
+    made->unsupported |= 1u << workload_function(workload, text_of("trim"));
   for (const char *const *list = options->leave_out; list && *list; list++) {
     if (leave_out_names(made, options->model != NULL, *list, error) != 0) {
       generator_free(made);
@@ -516,7 +522,7 @@ void generator_next_with_long_lived(struct generator *generator, size_t client, 
   generator_next(generator, client, arguments);
   const enum object_kind kind = generator->model->kind;
   if (arguments->kind != OPERATION_CALL || kind == OBJECT_DIRECTORY || kind == OBJECT_ITEMS ||
-      !model_stores_data(generator->model))
+      !model_stores_data(generator->model) || generator->model->has_subscriptions)
     return;
   struct draw draw = draw_for(generator, client, &generator->long_lived.set, arguments);
   draw.random = &generator->cold_random;
@@ -524,6 +530,25 @@ void generator_next_with_long_lived(struct generator *generator, size_t client, 
   draw.note->is_long_lived = long_lived_redraw(&generator->long_lived, &draw, now_ns);
   if (draw.note->is_long_lived && !generator_only_reads(generator->workload, client))
     generator->groups[client / GROUP_SIZE].drawn--;
+}
+
+/* Trims come by time, so that a log holds a few seconds of entries at any rate. Only a client whose writes
+ * succeed sends one. */
+void generator_sometimes_trim(struct generator *generator, size_t client, int64_t now_ns,
+                              struct arguments *arguments) {
+  if (!family_of(generator->model)->has_offsets || now_ns < generator->trim_due_ns ||
+      generator->unsupported >> workload_function(generator->workload, text_of("trim")) & 1)
+    return;
+  struct note *note;
+  struct working_set *set = set_of(generator, client, &note);
+  struct draw draw =
+      draw_for(generator, client, note->is_long_lived ? &generator->long_lived.set : set, arguments);
+  draw.random = &generator->cold_random;
+  if (generator->trim_due_ns == 0)
+    generator->trim_due_ns = now_ns + TRIM_INTERVAL_MIN_MS * NS_PER_MS;
+  else if (note->can_write && workload_is_write(arguments) && logs_replace_by_trim(&draw))
+    generator->trim_due_ns =
+        now_ns + random_between(draw.random, TRIM_INTERVAL_MIN_MS, TRIM_INTERVAL_MAX_MS) * NS_PER_MS;
 }
 
 void generator_freeze_last_writes(struct generator *generator) {

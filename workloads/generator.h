@@ -64,8 +64,7 @@ struct working_set {
   int parents[OBJECTS_MAX];       /* For the moves workload: the believed parent of each directory. */
   struct known_block blocks[BLOCKS_KEPT];
   size_t block_count;
-  uint64_t
-      lengths[OBJECTS_MAX]; /* Believed total length of each file's blocks, or last offset of each log. */
+  uint64_t lengths[OBJECTS_MAX]; /* Believed total length of each file's blocks, or see logs.c. */
   /* For calls: the key of each object, as JSON. Only s3.c uses the second half. */
   char keys[2 * KEYS_PER_SET][KEY_CAPACITY];
   int last_written; /* The object of the last successful write, or -1 if its key has been frozen. */

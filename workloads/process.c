@@ -249,6 +249,7 @@ int client_run(const struct client_options *options) {
       .mount_workload = options->system && options->system->has_mounts ? options->workload : NULL,
       .leave_out = options->leave_out,
       .has_uploads = options->system && options->system->has_uploads,
+      .requests_trims = options->system && options->system->retention.is_requested,
       .seed = options->seed,
       .shard = (uint64_t)options->shard,
       .shard_count = (uint64_t)options->shard_count,

@@ -285,6 +285,8 @@ static struct arguments next_operation(struct client_session *session, bool fixe
     generator_next_with_long_lived(process->generator, session->index, process->last_event_ns, &drawn);
   else
     generator_next(process->generator, session->index, &drawn);
+  if (!fixed)
+    generator_sometimes_trim(process->generator, session->index, process->last_event_ns, &drawn);
   return drawn;
 }
 
@@ -391,6 +393,7 @@ static int write_completion(const struct client_session *session, const struct r
     struct reply recorded = *reply;
     struct bytes memory = {0};
     damage_adjust_reply(session, &recorded, &memory);
+    history_writer_add_partial(process->writer, reply->partial);
     const int status = history_write_answered_call(process->writer, session->process_number, args,
                                                    recorded.outcome, &recorded.answer, now_ns, node, error);
     bytes_free(&memory);
@@ -407,6 +410,9 @@ static void continue_load(struct client_session *session, const struct reply *re
   const struct arguments *args = &session->request.args;
   struct error error;
   read_plan_learn(process->plan, args, reply->outcome, &reply->answer);
+  /* The entries that a failed poll has shown are due in the final read too. */
+  if (reply->partial.data && !workload_is_write(args))
+    read_plan_learn(process->plan, args, OUTCOME_OK, &(struct answer){.value = reply->partial});
   if (process->choices)
     choices_learn(process->choices, &session->question, args, reply->outcome, &reply->answer);
   if (!session->repeats && !tokens_kept_lock(session, reply)) {

@@ -23,7 +23,8 @@ struct generator_options {
   /* Functions, operations and options that are never generated: a NULL-terminated array of lists such as
    * "list,mkdir:parents". May be NULL. */
   const char *const *leave_out;
-  bool has_uploads; /* See struct system_description. */
+  bool has_uploads;    /* See struct system_description. */
+  bool requests_trims; /* See struct retention. */
   uint64_t seed;
   /* Index of this generator within the run. Each generator has its own working sets, unless `shared` is
    * true. */
@@ -92,6 +93,10 @@ bool workload_is_transaction(const struct arguments *operation);
 bool workload_is_write(const struct arguments *operation);
 /* The same for an operation of a history. */
 bool workload_is_recorded_write(const struct operation *operation);
+
+/* If a trim of a log is due, puts it in place of the write that was just generated for the client. */
+void generator_sometimes_trim(struct generator *generator, size_t client, int64_t now_ns,
+                              struct arguments *arguments);
 
 /* Reports the result of a generated operation, so that the generator can track versions and existing
  * names. */

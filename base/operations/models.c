@@ -20,7 +20,8 @@ static const struct function of_queues[] = {{"enqueue", EFFECT_BLIND},
                                             {0}};
 static const struct function of_locks[] = {
     {"acquire", EFFECT_ANY, {HELD}}, {"release", EFFECT_ANY, {HELD}}, {"lapse", EFFECT_ANY, {HELD}}, {0}};
-static const struct function of_logs[] = {{"append", EFFECT_ANY}, {"poll", EFFECT_NONE}, {0}};
+static const struct function of_logs[] = {
+    {"append", EFFECT_ANY}, {"poll", EFFECT_NONE}, {"trim", EFFECT_ANY}, {0}};
 static const struct function of_posix[] = {[POSIX_REPLACE] = {"replace", EFFECT_ANY, {OF_NAMES}},
                                            [POSIX_LINK] = {"link", EFFECT_ANY, {OF_NAMES}},
                                            [POSIX_CREATE] = {"create", EFFECT_ANY, {OF_NAMES}},
@@ -109,6 +110,11 @@ const struct model_entry model_table[MODEL_COUNT] = {
                    .final_reads = {"poll"}},
     [MODEL_AT_LEAST_ONCE_LOG] = {"at-least-once-log", of_logs, .family = LOG_FAMILY, .runs = true,
                                  .redelivers = true, .final_reads = {"poll"}},
+    [MODEL_CHANGE_STREAM] = {"change-stream",
+                             FUNCTIONS({"put", EFFECT_ANY}, {"poll", EFFECT_NONE}, {"trim", EFFECT_ANY},
+                                       {"delete", EFFECT_ANY}),
+                             .family = LOG_FAMILY, .runs = true, .has_subscriptions = true,
+                             .final_reads = {"poll"}},
 };
 
 /* The first byte decides most comparisons, of which every operation causes hundreds. */

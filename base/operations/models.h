@@ -61,6 +61,7 @@ enum model_id {
   MODEL_RW_REGISTER,
   MODEL_LOG,
   MODEL_AT_LEAST_ONCE_LOG,
+  MODEL_CHANGE_STREAM,
   MODEL_COUNT
 };
 
@@ -108,16 +109,17 @@ struct model_entry {
   enum model_family family;
   enum object_kind kind;
   enum item_order order;
-  bool redelivers;      /* An item or an entry may be delivered more than once */
-  bool has_versions;    /* Every argument and result is [version, value] */
-  bool returns_numbers; /* A write may return the new total or version */
-  bool is_ownerless;    /* Any process may release the lock */
-  bool spans_keys;      /* A call may use several of what look like keys, as a transfer does */
-  bool needs_bursts;    /* It runs at such low rates that evenly spaced requests would never race */
-  bool is_guessable;    /* Function names alone can select it */
-  bool runs;            /* `assay run` has a workload for it. Otherwise the client chooses the calls. */
-  bool is_one_object;   /* Its rule holds across all keys, so a run records none */
-  bool is_register;     /* Each key holds one value that a write replaces */
+  bool redelivers;        /* An item or an entry may be delivered more than once */
+  bool has_subscriptions; /* A client holds a subscription open, and a poll takes what it has delivered */
+  bool has_versions;      /* Every argument and result is [version, value] */
+  bool returns_numbers;   /* A write may return the new total or version */
+  bool is_ownerless;      /* Any process may release the lock */
+  bool spans_keys;        /* A call may use several of what look like keys, as a transfer does */
+  bool needs_bursts;      /* It runs at such low rates that evenly spaced requests would never race */
+  bool is_guessable;      /* Function names alone can select it */
+  bool runs;              /* `assay run` has a workload for it. Otherwise the client chooses the calls. */
+  bool is_one_object;     /* Its rule holds across all keys, so a run records none */
+  bool is_register;       /* Each key holds one value that a write replaces */
   enum consistency_level own_level; /* Its default level, if it does not have the usual ones */
   /* The functions that can read an object after the load, in order of preference */
   const char *final_reads[FINAL_READS_MAX];

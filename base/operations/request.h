@@ -70,6 +70,7 @@ struct reply {
                             or 0 */
   uint64_t leader;       /* set by the master: id of the leader, or 0 if unknown */
   uint64_t term, commit; /* journal term and index that this result reflects; a hint for the checker */
+  struct text partial;   /* set by an adapter: see struct hints */
   const char *message;   /* human-readable detail, or NULL */
   uint32_t first_client; /* for reserve-clients, the first of the newly allocated numbers */
   /* Set by the master: the creator or version that each batch item returns, or 0. Clients use answer.items

@@ -1,59 +1,71 @@
 #include "checker/logs/logs.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "checker/anomaly/survey.h"
 #include "checker/logs/index.h"
-
-/* Maelstrom polls until it has seen every entry, for at most 10 s. */
-#define MAELSTROM_GIVES_UP_NS (9 * NS_PER_S)
-
-static uint32_t invocation_of(const struct log_index *index, uint32_t operation) {
-  return index->history->operations[operation].invoke_event;
-}
-
-static uint32_t completion_of(const struct log_index *index, uint32_t operation) {
-  return index->history->operations[operation].complete_event;
-}
+#include "histories/canonical.h"
 
 /* ---- Entries ---- */
+
+/* An append of unknown outcome may have recorded an offset. That counts once a poll proves that the append
+ * took effect. With copies, it may differ from the polled one, but no other entry may have it. */
+static void check_recorded_offset(struct log_index *index, uint32_t number, const struct log_entry *entry) {
+  const struct log *log = &index->logs[number];
+  const struct log_append *append = &index->appends[entry->append];
+  if (!log_is_recorded_elsewhere(index, entry))
+    return;
+  const struct log_observation polled = {entry->poll, entry->offset, entry->value},
+                               recorded = {append->operation, append->offset, append->value};
+  const uint32_t rank = log_rank(log, append->offset);
+  const struct log_entry *there = &log->entries[rank];
+  if (!index->redelivers)
+    log_report(index, LOG_DUPLICATE, (struct log_finding){number, polled, recorded, {NONE}});
+  else if (rank < log->count && there->offset == append->offset &&
+           !canonical_equal(there->value, entry->value))
+    log_report(index, LOG_CONFLICT,
+               (struct log_finding){number, recorded, log_witness(index, there), polled});
+}
 
 /* `places` has the entry at which each append was first found. */
 static void check_sources(struct log_index *index, uint32_t number, uint32_t *places) {
   const struct log *log = &index->logs[number];
   for (uint32_t i = 0; i < log->count; i++) {
     const struct log_entry *entry = &log->entries[i];
+    const uint32_t append = log_appender(index, entry->append);
     struct log_finding finding = {
-        number, {entry->poll, entry->offset, entry->value}, {entry->append, entry->offset}, {NONE}};
-    if (entry->append == NONE) {
+        number, {entry->poll, entry->offset, entry->value}, {append, entry->offset}, {NONE}};
+    if (append == NONE) {
       log_report(index, LOG_UNWRITTEN, finding);
-    } else if (index->history->operations[entry->append].outcome == OUTCOME_FAIL) {
+    } else if (index->history->operations[append].outcome == OUTCOME_FAIL) {
       log_report(index, LOG_FAILED, finding);
-    } else if (entry->poll != NONE &&
-               completion_of(index, entry->poll) < invocation_of(index, entry->append)) {
+    } else if (entry->poll != NONE && log_completion(index, entry->poll) < log_invocation(index, append)) {
       log_report(index, LOG_FUTURE, finding);
     } else if (places[entry->append] != NONE && !index->redelivers) {
       const struct log_entry *first = &log->entries[places[entry->append]];
       finding.blamed = log_witness(index, entry->is_acknowledged ? first : entry);
       finding.other = log_witness(index, entry->is_acknowledged ? entry : first);
       log_report(index, LOG_DUPLICATE, finding);
+    } else {
+      check_recorded_offset(index, number, entry);
     }
-    if (entry->append != NONE && places[entry->append] == NONE)
+    if (append != NONE && places[entry->append] == NONE)
       places[entry->append] = i;
   }
 }
 
-/* An append that returned no offset has still ended, and without duplicates a poll shows where. */
+/* An append that returned no offset has still ended, and without duplicates a poll shows where. A null does
+ * not show which delete it is of. */
 static struct log_observation first_proof(const struct log_index *index, const struct log_entry *entry,
                                           struct log_observation witness) {
   struct log_observation proof = witness;
-  struct log_call call;
-  if (!entry->is_acknowledged && entry->append != NONE && !index->redelivers &&
-      index->history->operations[entry->append].outcome == OUTCOME_OK &&
-      completion_of(index, entry->append) < completion_of(index, proof.operation) &&
-      !log_call_read(&index->history->operations[entry->append], &call) && !call.has_offset)
-    proof.operation = entry->append;
+  if (entry->append == NONE || index->redelivers)
+    return proof;
+  const struct log_append *append = &index->appends[entry->append];
+  if (!append->has_offset && !append->is_delete &&
+      log_append_operation(index, entry->append)->outcome == OUTCOME_OK &&
+      log_completion(index, append->operation) < log_completion(index, proof.operation))
+    proof.operation = append->operation;
   return proof;
 }
 
@@ -65,13 +77,32 @@ static void check_real_time(struct log_index *index, uint32_t number) {
     const struct log_entry *entry = &log->entries[i];
     const struct log_observation witness = log_witness(index, entry),
                                  proof = first_proof(index, entry, witness);
-    if (entry->append != NONE && oldest_event != NONE && oldest_event < invocation_of(index, entry->append))
+    if (entry->append != NONE && oldest_event < log_append_operation(index, entry->append)->invoke_event)
       log_report(index, LOG_LATE, (struct log_finding){number, witness, oldest, oldest_place});
-    if (completion_of(index, proof.operation) < oldest_event) {
-      oldest_event = completion_of(index, proof.operation);
+    if (log_completion(index, proof.operation) < oldest_event) {
+      oldest_event = log_completion(index, proof.operation);
       oldest = proof;
       oldest_place = witness;
     }
+  }
+}
+
+/* The sends of one operation keep their order. A producer that may store copies may also repeat the first
+ * send after the second. */
+static void check_batches(struct log_index *index, const uint32_t *places) {
+  for (uint32_t later = 0; later < index->append_count && !index->redelivers; later++) {
+    const uint32_t number = index->appends[later].log;
+    uint32_t earlier = places[later] != NONE ? index->appends[later].previous : NONE;
+    while (earlier != NONE && places[earlier] == NONE)
+      earlier = index->appends[earlier].previous;
+    if (earlier == NONE || places[earlier] < places[later])
+      continue;
+    const struct log_entry *entries = index->logs[number].entries;
+    log_report(index, LOG_SWAPPED,
+               (struct log_finding){number,
+                                    log_witness(index, &entries[places[later]]),
+                                    log_witness(index, &entries[places[earlier]]),
+                                    {NONE}});
   }
 }
 
@@ -85,8 +116,8 @@ static void report_omission(struct log_index *index, const struct log_span *span
   struct log_reader reader = log_reader_make(&call);
   struct log_finding finding = {span->log, .anchor = log_anchor(span)};
   while (log_next_key(&reader))
-    for (const bool is_own = log_number(index, reader.key) == span->log; log_next_entry(&reader);) {
-      if (!is_own || reader.offset < due->offset)
+    while (log_next_entry(&reader)) {
+      if (reader.keys != span->list || reader.offset < due->offset)
         continue;
       if (reader.offset == due->offset) {
         finding.anchor = (struct log_observation){span->poll, (due++)->offset};
@@ -96,7 +127,8 @@ static void report_omission(struct log_index *index, const struct log_span *span
       finding.other = log_witness(index, due);
       const bool is_gone = due->poll == NONE || (span->is_final && !due->is_in_final_read);
       /* An append that began after the poll is reported as out of order. */
-      if (due->append == NONE || invocation_of(index, due->append) < completion_of(index, span->poll))
+      if (due->append == NONE ||
+          log_append_operation(index, due->append)->invoke_event < log_completion(index, span->poll))
         log_report(index, is_gone ? LOG_HOLE : LOG_SKIP, finding);
       return;
     }
@@ -104,12 +136,12 @@ static void report_omission(struct log_index *index, const struct log_span *span
 }
 
 /* A consumer may begin anywhere, but some poll must have returned what it passes over. `unread` is the log's
- * first entry that none has. */
+ * first entry that none has, and that was not trimmed. */
 static void check_start(struct log_index *index, const struct log_span *span,
                         const struct log_entry *unread) {
   const struct log *log = &index->logs[span->log];
   if (unread && unread->offset < span->from &&
-      invocation_of(index, unread->append) < completion_of(index, span->poll))
+      log_append_operation(index, unread->append)->invoke_event < log_completion(index, span->poll))
     log_report(index, LOG_HOLE,
                (struct log_finding){span->log,
                                     {span->poll, span->from, log->entries[log_rank(log, span->from)].value},
@@ -139,7 +171,7 @@ static void check_end(struct log_index *index, const struct log_span *span, int6
        due < log->entries + log->count; due++) {
     const struct log_observation witness = log_witness(index, due);
     if ((due->is_acknowledged || due->is_in_load) &&
-        completion_of(index, witness.operation) < invocation_of(index, span->poll)) {
+        log_completion(index, witness.operation) < log_invocation(index, span->poll)) {
       log_report(index, due->is_in_final_read ? LOG_DIVERGED : LOG_SHORT,
                  (struct log_finding){span->log,
                                       {span->poll, span->from},
@@ -160,7 +192,7 @@ static void check_spans(struct log_index *index) {
     const struct log *log = &index->logs[i];
     marks[i].furthest = INT64_MIN;
     for (const struct log_entry *entry = log->entries; entry < log->entries + log->count; entry++) {
-      if (entry->poll == NONE && !marks[i].unread && !entry->is_contested)
+      if (entry->poll == NONE && !marks[i].unread && !entry->is_contested && entry->offset >= log->first)
         marks[i].unread = entry;
       if (entry->is_in_final_read)
         marks[i].furthest = entry->offset + 1;
@@ -178,121 +210,13 @@ static void check_spans(struct log_index *index) {
       report_omission(index, span, &log->entries[first]);
     /* A poll without a result may have returned the entries, and committed offsets past them. */
     if (span->is_adrift && index->unrecorded_polls == 0 &&
-        completion_of(index, span->poll) < index->first_doubt)
+        log_completion(index, span->poll) < index->first_doubt)
       check_start(index, span, marks[span->log].unread);
   }
   free(marks);
 }
 
 /* ---- The result ---- */
-
-/* Returns the number of acknowledged entries that the final read has not returned. */
-static uint32_t count_entries(const struct log_index *index, const uint32_t *places,
-                              struct read_counts *counts) {
-  enum { POLLED = 1, IN_FINAL_READ = 2 };
-  uint8_t *marks = xcalloc(index->history->count + 1, sizeof *marks); /* By append */
-  uint32_t missed = index->appends;
-  *counts = (struct read_counts){.reads = index->polls,
-                                 .final_reads = index->final_polls,
-                                 .elements = index->appends,
-                                 .unconfirmed = index->appends};
-  for (const struct log *log = index->logs; log < index->logs + index->keys.count; log++) {
-    bool is_read = false;
-    for (uint32_t i = 0; i < log->count; i++) {
-      const struct log_entry *entry = &log->entries[i];
-      is_read |= entry->poll != NONE;
-      if (entry->append == NONE)
-        continue;
-      counts->duplicated += places[entry->append] != i;
-      marks[entry->append] |=
-          (entry->poll != NONE ? POLLED : 0) | (entry->is_in_final_read ? IN_FINAL_READ : 0);
-    }
-    counts->unread_keys += log->count > 0 && !is_read;
-  }
-  for (size_t i = 0; i < index->history->count; i++)
-    if (index->history->operations[i].outcome == OUTCOME_OK) {
-      counts->unconfirmed -= (marks[i] & POLLED) != 0;
-      missed -= (marks[i] & IN_FINAL_READ) != 0;
-    }
-  free(marks);
-  return missed;
-}
-
-static void describe(const struct log_index *index, struct check_result *result) {
-  const struct read_counts *counts = &result->counts;
-  const uint32_t *flaws = index->flaw_counts;
-  uint32_t others = 0;
-  for (enum log_flaw flaw = 0; flaw < LOG_FLAWS; flaw++)
-    others += flaw != LOG_DUPLICATE && flaw != LOG_BACK ? flaws[flaw] : 0;
-  struct bytes text = {0};
-  bytes_append_format(
-      &text, "Of %" PRIu32 " acknowledged entr%s: %" PRIu32 " never polled, %" PRIu32 " duplicated.",
-      counts->elements, counts->elements == 1 ? "y" : "ies", counts->unconfirmed, counts->duplicated);
-  if (result->verdict == VERDICT_INVALID && others == 0)
-    bytes_append_format(&text, " The model at-least-once-log allows such repetitions.");
-  else if (result->verdict == VERDICT_VALID)
-    bytes_append_format(&text, " Polls may lag.%s",
-                        index->has_final_read
-                            ? ""
-                            : " No final read is recorded, so a loss at the end of a log would not show.");
-  check_result_set_findings(result, (const char *)text.data);
-  bytes_free(&text);
-}
-
-static void add_warnings(const struct log_index *index, uint32_t missed, struct check_result *result) {
-  const struct read_counts *counts = &result->counts;
-  /* Maelstrom polls until it has seen every entry, but leaves those results out of its file. why_vacuous()
-   * has the case in which it gave up. */
-  const bool lacks_polls = index->unrecorded_polls == 0 && counts->unconfirmed >= MANY_TRIES &&
-                           is_much_of(counts->unconfirmed, counts->elements);
-  if (result->counts.unconfirmed > 0)
-    warnings_add(&result->warnings, warning_gap_if(lacks_polls, WARNING_UNREAD_WRITES),
-                 "no poll returned %" PRIu32
-                 " of the acknowledged entries, so they may be lost; record a final read",
-                 result->counts.unconfirmed);
-  if (index->has_final_read && missed > 0)
-    warnings_add(&result->warnings,
-                 warning_gap_if(is_much_of(missed, counts->elements), WARNING_UNREAD_WRITES),
-                 "the final read did not reach %" PRIu32
-                 " of the acknowledged entries, so they may have been lost after they were polled",
-                 missed);
-  if (index->appends_without_offset > 0)
-    warnings_add(&result->warnings, WARNING_UNCHECKED_RESULTS,
-                 "%" PRIu32 " of the acknowledged appends returned no offset, so a poll could skip them",
-                 index->appends_without_offset);
-  if (index->unrecorded_polls > 0)
-    warnings_add(&result->warnings, warning_gap_if(false, WARNING_UNREAD_WRITES),
-                 "the file lacks the results of %" PRIu32
-                 " of the successful polls, as Maelstrom's do for the final ones; its history.txt has them",
-                 index->unrecorded_polls);
-  if (index->has_subscriptions)
-    warnings_add(&result->warnings, WARNING_PARTIAL_CHECK,
-                 "a rebalance may move a subscriber, so its polls were not compared with each other");
-}
-
-/* Returns why a history without a violation proves too little, or NULL. The caller frees the text. */
-static char *why_vacuous(const struct log_index *index, uint32_t missed, const struct read_counts *counts) {
-  struct bytes why = {0};
-  if (index->has_final_read && counts->unconfirmed > 0)
-    bytes_append_format(&why,
-                        "no poll returned %" PRIu32
-                        " of the acknowledged entries, and the final read does not prove them lost",
-                        counts->unconfirmed);
-  else if (counts->unconfirmed == counts->elements)
-    bytes_append_format(&why, "nothing to check: no poll%s returned an acknowledged entry",
-                        index->unrecorded_polls > 0 ? " whose result is in the file" : "");
-  else if (index->has_final_read && missed == counts->elements)
-    bytes_append_format(&why,
-                        "the final read returned no acknowledged entry, and did not show the end of a log");
-  else if (counts->unconfirmed > 0 &&
-           index->first_unrecorded_ns < index->last_unrecorded_ns - MAELSTROM_GIVES_UP_NS)
-    bytes_append_format(
-        &why,
-        "no poll shows %" PRIu32
-        " of the acknowledged entries; the final polls ran until Maelstrom's time limit, and the file lacks their results",
-        counts->unconfirmed);
-  return (char *)why.data;
-}
 
 static void explain(struct log_index *index, bool surveys, struct check_result *result) {
   for (enum log_flaw flaw = 0; flaw < LOG_FLAWS && (surveys || !result->counterexample); flaw++) {
@@ -309,27 +233,21 @@ static void explain(struct log_index *index, bool surveys, struct check_result *
 }
 
 static void decide(struct log_index *index, struct check_result *result) {
-  uint32_t *places = xmalloc((index->history->count + 1) * sizeof *places);
-  memset(places, 0xff, index->history->count * sizeof *places);
+  uint32_t *places = xmalloc((index->append_count + (size_t)1) * sizeof *places);
+  memset(places, 0xff, index->append_count * sizeof *places);
   for (uint32_t i = 0; i < index->keys.count; i++) {
     check_sources(index, i, places);
     check_real_time(index, i);
     result->peak_bytes += index->logs[i].count * (sizeof(struct log_entry) + 2 * sizeof(struct key_value));
   }
+  check_batches(index, places);
   check_spans(index);
-  const uint32_t missed = count_entries(index, places, &result->counts);
+  log_check_trims(index);
+  log_conclude(index, places, result);
   free(places);
-  result->peak_bytes += index->span_count * sizeof *index->spans;
+  result->peak_bytes +=
+      index->span_count * sizeof *index->spans + index->append_count * sizeof *index->appends;
   result->key_count = index->keys.count;
-  for (enum log_flaw flaw = 0; flaw < LOG_FLAWS; flaw++)
-    if (index->flaw_counts[flaw] > 0)
-      result->verdict = VERDICT_INVALID;
-  if (result->verdict == VERDICT_VALID && (result->explanation = why_vacuous(index, missed, &result->counts)))
-    result->verdict = VERDICT_VACUOUS;
-  else
-    describe(index, result);
-  if (result->verdict == VERDICT_VALID)
-    add_warnings(index, missed, result);
 }
 
 int check_logs(const struct history *history, const struct check_options *options,

@@ -661,6 +661,7 @@ bool verified_objects_execute(struct verified_objects *objects, size_t position,
   case MODEL_UNIQUE_IDS:
   case MODEL_LOG:
   case MODEL_AT_LEAST_ONCE_LOG:
+  case MODEL_CHANGE_STREAM:
   case MODEL_RW_REGISTER:
   case MODEL_LIST_APPEND: /* They have no objects (transactions.h). */
   case MODEL_COUNT:       /* There is no default, so that a new model must be added here. */

@@ -57,11 +57,15 @@ def collection(state: Any, f: str, value: Any) -> Outcome:
 
 
 def log(state: Any, f: str, value: Any) -> Outcome:
-    """An append returns its offset. A poll gets an offset, and returns some of the entries from there on, without omissions."""
-    entries = state or []
-    if f == "append":
-        return [*entries, value], len(entries)
-    return state, list(enumerate(entries))[value:value + 50]
+    """A write returns its offset. A poll gets an offset, and returns some of the entries from there on, without omissions."""
+    first, entries = state or (0, [])  # The offsets before the first were trimmed.
+    if f in ("append", "put", "delete"):  # A change stream has the entry None for a delete.
+        return [first, [*entries, value]], first + len(entries)
+    if f == "trim":
+        return [max(first, value), entries[max(value - first, 0):]], None
+    if value < first:
+        return state, {"trimmed": first}
+    return state, list(enumerate(entries[value - first:][:50], value))
 
 
 def lock(state: Any, f: str, owner: Any) -> Outcome:
@@ -83,7 +87,7 @@ MODELS: dict[str, Callable[[Any, str, Any], Outcome]] = {
     **dict.fromkeys(["register", "cas-register", "key-value", "s3"], register),
     **dict.fromkeys(["set", "queue", "unordered-queue", "at-least-once-queue", "stack"], collection),
     **dict.fromkeys(["list-append", "rw-register"], transaction_step),
-    **dict.fromkeys(["log", "at-least-once-log"], log),
+    **dict.fromkeys(["log", "at-least-once-log", "change-stream"], log),
     "versioned-key-value": versioned,
     "counter": counter,
     "lock": lock,

@@ -66,7 +66,7 @@ static int follow(struct recheck *recheck, struct error *error) {
 
 int follow_command(int argc, char **argv) {
   int64_t memory_budget = 0;
-  const char *level = "linearizable", *initial = NULL;
+  const char *level = "linearizable", *initial = NULL, *kept = NULL;
   struct model_command model = {0};
   const struct flag flags[] = {
       {"consistency", FLAG_STRING, &level, "LEVEL",
@@ -75,6 +75,7 @@ int follow_command(int argc, char **argv) {
        "leave a history that needs more memory than this to the final check (default: a quarter of the memory)",
        1 << 20, 1e15},
       {"initial", FLAG_STRING, &initial, "JSON", "initial value of each key", 0, 0},
+      {"retention", FLAG_STRING, &kept, "RULE", "what a log may drop without a trim", 0, 0},
       {"model-command", FLAG_STRING, &model.command, "COMMAND", "the program of your own model", 0, 0},
       {"model-directory", FLAG_STRING, &model.directory, "DIR", "where that program runs (default: here)", 0,
        0},
@@ -100,7 +101,9 @@ int follow_command(int argc, char **argv) {
   }
   struct error error = {0};
   struct consistency consistency;
-  if (consistency_parse("--consistency", text_of(level), &consistency, &error) != 0) {
+  struct retention retention = {0};
+  if (consistency_parse("--consistency", text_of(level), &consistency, &error) != 0 ||
+      (kept && retention_parse("--retention", text_of(kept), &retention, &error) != 0)) {
     fprintf(stderr, "assay follow: %s\n", error.message);
     return EXIT_USAGE;
   }
@@ -108,6 +111,7 @@ int follow_command(int argc, char **argv) {
   struct recheck recheck = {.paths = argv + 1,
                             .count = (size_t)count,
                             .consistency = consistency,
+                            .retention = retention,
                             .model = model,
                             .initial = initial,
                             .memory_budget = (uint64_t)memory_budget ?: memory_limit() / 4,

@@ -39,7 +39,7 @@ static const struct function_slot *slot_of(struct counting *counting, const stru
   const int index = model_function(counting->model, text);
   slot->known = index < 0 ? NULL : &counting->model->functions[index];
   slot->is_control = known == FUNCTION_LAPSE ||
-                     (family_of(counting->model)->has_offsets && log_function_of(operation) > LOG_POLL);
+                     (family_of(counting->model)->has_offsets && log_function_of(operation) >= LOG_TRIM);
   slot->may_be_refused = family_of(counting->model)->has_steps || function_is_conditional(known) ||
                          known == FUNCTION_OTHER || has_word(" dequeue pop ", text);
   ARRAY_MAKE_ROOM(outcomes->functions, outcomes->count, outcomes->capacity);

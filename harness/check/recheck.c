@@ -127,6 +127,7 @@ static int check_until(struct recheck *recheck, int64_t until_ns, struct culprit
   if (!history)
     return status;
   history->conventions.consistency = recheck->consistency;
+  history->conventions.retention = recheck->retention;
   const struct check_options options = {.time_budget_ns =
                                             BUDGET_NS + BUDGET_READS * (time_running_ns() - began_ns),
                                         .memory_budget = read_budget_memory_left(&budget),

@@ -9,6 +9,7 @@ struct recheck {
   char *const *paths;
   size_t count;
   struct consistency consistency;
+  struct retention retention;
   uint64_t memory_budget;
   struct model_command model;
   const char *initial; /* As in struct check_options */

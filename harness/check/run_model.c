@@ -18,6 +18,9 @@ int run_model_record(const struct system_description *system, json_t *test, stru
   const struct model_command command = model_command_of(system);
   if (model_traits(text_of(system->model))->kind == OBJECT_BANK)
     document_set(test, "initial", system->bank_total);
+  const struct retention_name retention = retention_name(system->retention);
+  if (family_of(model_traits(text_of(system->model)))->has_offsets && retention.text[0] != '\0')
+    json_object_set_new(test, "retention", json_string(retention.text));
   struct declaration declaration = {0};
   struct error cause;
   const int status = model_process_declare(system, &declaration, &cause);

@@ -64,7 +64,8 @@ static int print_values(void *context, struct error *error) {
   for (enum model_id model = 0; model < MODEL_COUNT; model++)
     if (model_table[model].runs)
       add_workload(&values, (struct generator_options){.model = model_table[model].name,
-                                                       .has_uploads = model == MODEL_S3});
+                                                       .has_uploads = model == MODEL_S3,
+                                                       .requests_trims = true});
   for (enum mount_workload workload = 0; workload < MOUNT_WORKLOADS; workload++)
     add_workload(&values, (struct generator_options){.model = model_table[MODEL_POSIX].name,
                                                      .mount_workload = mount_workloads[workload].name});

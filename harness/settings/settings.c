@@ -214,6 +214,7 @@ static int find_shapes(const struct system_description *system, const char *work
       .mount_workload = system && system->has_mounts ? workload : NULL,
       .leave_out = leave_out,
       .has_uploads = system && system->has_uploads,
+      .requests_trims = system && system->retention.is_requested,
       .seed = 1,
       .shard_count = 1};
   const int status = generator_new(&options, &generator, error);

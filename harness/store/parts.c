@@ -25,13 +25,11 @@ static struct words find_parts(const char *parts) {
 
 /* Returns the run's parameters that go into the history's header, as JSON text. */
 static char *merged_header(const char *run) {
-  static const char *const members[][2] = {{"test", "name"},
-                                           {"nodes", "nodes"},
-                                           {"workload", "workload"},
-                                           {"nemesis", "nemesis"},
-                                           {"seed", "seed"},
-                                           {"initial", "initial"},
-                                           {DECLARATION_MEMBER, DECLARATION_MEMBER}};
+  static const char *const members[][2] = {
+      {"test", "name"},           {"nodes", "nodes"},
+      {"workload", "workload"},   {"nemesis", "nemesis"},
+      {"seed", "seed"},           {"initial", "initial"},
+      {"retention", "retention"}, {DECLARATION_MEMBER, DECLARATION_MEMBER}};
   json_t *parameters = document_read_in(run, "test.json", NULL), *header = json_object();
   for (size_t i = 0; i < ARRAY_SIZE(members); i++) {
     json_t *value = json_object_get(parameters, members[i][1]);

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/operations/consistency.h"
+#include "base/operations/retention.h"
 
 /* ---- The functions of the built-in models ---- */
 
@@ -105,6 +106,7 @@ struct conventions {
   enum returns returns[KNOWN_FUNCTIONS];
   struct text empty;              /* A result that stands for null, as JSON; absent if none was specified */
   struct consistency consistency; /* The guarantee to check */
+  struct retention retention;     /* What a log may drop */
   bool missing_is_null;           /* True if the recorder omits a "value" that is null */
   /* True if `assay run` recorded the history. The client protocol fixes its form, so nothing is guessed, and
    * the results of writes have no meaning, except for the tokens of a lock. */

@@ -323,6 +323,8 @@ void encode_call(struct bytes *out, const struct operation *call, bool completio
   const bool is_error = completion && call->outcome != OUTCOME_OK;
   if (is_error && operation_is_transaction(call)) /* Elle takes the steps from the completion. */
     put_json_member(out, ",\"value\":", operation_input(call));
+  else if (is_error)
+    put_json_member(out, ",\"value\":", operation_partial(call));
   if (is_error)
     put_json_member(out, ",\"error\":", operation_output(call));
   else

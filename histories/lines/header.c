@@ -48,12 +48,26 @@ static int take_consistency(struct parser *parser, struct text name) {
   return ERR_BAD_INPUT;
 }
 
+static int take_retention(struct parser *parser, struct text words) {
+  struct retention *retention = &parser->history->conventions.retention;
+  struct error problem;
+  if (spells_null(words) || retention_name(*retention).text[0] != '\0' ||
+      retention_parse("\"retention\"", without_quotes(words), retention, &problem) == 0)
+    return 0;
+  *retention = (struct retention){0};
+  /* Unless the header names a log, the member may be the recorder's own. */
+  if (!family_of(model_traits(parser->history->model))->has_offsets)
+    return 0;
+  parser_defect(parser, "%s; or override it with --retention", problem.message);
+  return ERR_BAD_INPUT;
+}
+
 /* Reads the conventions of the header that the read options have not set. */
 static int take_conventions(struct parser *parser) {
   struct conventions *conventions = &parser->history->conventions;
   struct jscan json = jscan_make(parser->history->header.data, parser->history->header.size);
   struct jscan_string key;
-  struct text consistency = {0}, unit = {0};
+  struct text consistency = {0}, unit = {0}, retention = {0};
   int of_run = 0, of_part = 0; /* The members that `assay run` writes to a run's history and to its parts */
   jscan_begin_object(&json);
   while (jscan_next_member(&json, &key)) {
@@ -61,6 +75,8 @@ static int take_conventions(struct parser *parser) {
     of_part += has_word(" shard clients seed ", key.raw);
     if (jscan_string_is(&key, "consistency"))
       jscan_skip(&json, &consistency);
+    else if (jscan_string_is(&key, "retention"))
+      jscan_skip(&json, &retention);
     else if (jscan_string_is(&key, "time_unit"))
       jscan_skip(&json, &unit);
     else if (!jscan_string_is(&key, "returns") || jscan_peek(&json) != '{')
@@ -71,7 +87,7 @@ static int take_conventions(struct parser *parser) {
   }
   conventions->is_of_run |= of_run == 3 || of_part == 3;
   parser->times.given_unit = parser->times.given_unit ?: time_unit_named(without_quotes(unit));
-  return take_consistency(parser, consistency);
+  return take_consistency(parser, consistency) ?: take_retention(parser, retention);
 }
 
 int parser_take_header(struct parser *parser, const struct line_text *text) {

@@ -7,6 +7,7 @@
 #include "histories/arena.h"
 #include "histories/lines/parsed_line.h"
 #include "histories/transaction.h"
+#include "histories/values/log_call.h"
 
 /* Formats the line's process for a message. */
 static const char *process_text(const struct parsed_line *line, char *room, size_t size) {
@@ -191,9 +192,11 @@ bool line_supply_members(struct parser *parser, struct parsed_line *line) {
   return true;
 }
 
-void line_take_attempt(struct parser *parser, const struct parsed_line *line, struct text value) {
+void line_take_attempt(struct parser *parser, struct parsed_line *line, struct text value) {
   struct history *history = parser->history;
   const struct text input = operation_input(line->operation);
+  if (!text_equal(value, input) && log_may_be_partial(history, line->operation, value))
+    line->partial = value;
   if (text_equal(value, input) ||
       (history->model.data && !family_of(model_traits(history->model))->has_steps) || !is_transaction(value))
     return;

@@ -32,6 +32,7 @@ struct parsed_line {
   bool nemesis;
   struct jscan_string f;
   struct text value, error; /* Their JSON text, if they could not be decoded at once */
+  struct text partial;      /* See struct hints. */
   struct text key, client;  /* The JSON text of these members of a call */
   struct text name; /* The process's name, if the line identifies it by something other than an integer */
   struct written_time time;
@@ -70,7 +71,8 @@ bool line_find_operation(struct parser *parser, struct parsed_line *line, char v
  * ambiguous. */
 bool line_supply_members(struct parser *parser, struct parsed_line *line);
 
-/* Reads the value of a fail or an info. For a transaction, it may have steps that the invocation lacks. */
-void line_take_attempt(struct parser *parser, const struct parsed_line *line, struct text value);
+/* Reads the value of a fail or an info. For a transaction, it may have steps that the invocation lacks. For
+ * a log, it may be a partial result. */
+void line_take_attempt(struct parser *parser, struct parsed_line *line, struct text value);
 
 #endif

@@ -339,7 +339,7 @@ static bool finish_completion(struct parser *parser, struct parsed_line *line) {
   history_end_operation(parser->history, operation, outcomes[line->type], &parser->answer);
   if (line->node != NO_NODE)
     operation->node = (int32_t)line->node;
-  history_set_hints(parser->history, operation, (struct hints){line->commit, line->term});
+  history_set_hints(parser->history, operation, (struct hints){line->commit, line->term, line->partial});
   operation->complete_time_ns = line->time.whole;
   operation->complete_index = line->index;
   if (parser->history->lacks_invocations)

@@ -7,6 +7,7 @@
 #include "histories/foreign/resemblance.h"
 #include "histories/records/interval.h"
 #include "histories/transaction.h"
+#include "histories/values/log_call.h"
 
 /* ---- The roles of a record's members ---- */
 
@@ -348,7 +349,7 @@ static void append_values(struct record_reader *reader, enum known_function func
     member_append_argument(&reader->invocation, function, roles[FIELD_EXPECTED]->json, argument);
   if (outcome != OUTCOME_OK) {
     member_append(&reader->completion, text_of("error"), roles[FIELD_ERROR]->json);
-    if (function == FUNCTION_OTHER && is_transaction(result))
+    if (function == FUNCTION_OTHER && (is_transaction(result) || log_has_entries(result)))
       member_append(&reader->completion, text_of("value"), result);
     /* Any other failure has no result, so the parser reports one as an unused member. */
     else if (outcome == OUTCOME_FAIL && !roles[FIELD_RESULT]->is_renamed &&

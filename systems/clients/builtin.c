@@ -29,7 +29,6 @@ struct pending_request {
   struct client *client;
   struct inquiry *inquiry;      /* NULL unless the request has an open connection of its own */
   struct pending_request *next; /* in arrival order, which is also deadline order */
-  int64_t number;               /* the logical client, or -1 if the request names none */
   int64_t until_ns, patient_until_ns;
   bool sent;     /* passed to the protocol */
   bool done;     /* the protocol has finished with it */
@@ -63,7 +62,7 @@ struct client {
   struct pending_request *first, *last;
   size_t unreported; /* number of requests without a printed result */
   struct bytes lines, output;
-  bool has_versions;
+  enum builtin_model model;
   bool over; /* standard input has ended */
 };
 
@@ -73,7 +72,7 @@ static const struct {
 } functions[] = {{"write", ASKED_WRITE},   {"put", ASKED_WRITE},       {"read", ASKED_READ},
                  {"get", ASKED_READ},      {"cas", ASKED_CAS},         {"delete", ASKED_DELETE},
                  {"exists", ASKED_EXISTS}, {"primary", ASKED_PRIMARY}, {"transfer", ASKED_TRANSFER},
-                 {"digest", ASKED_DIGEST}};
+                 {"digest", ASKED_DIGEST}, {"poll", ASKED_POLL},       {"trim", ASKED_TRIM}};
 
 /* -- Results --------------------------------------------------------------------------------------------- */
 
@@ -91,7 +90,7 @@ static void report_result(struct pending_request *pending, const char *type, con
                           struct text value) {
   if (pending->reported)
     return;
-  print_result(pending->client, type, member, value, pending->number);
+  print_result(pending->client, type, member, value, pending->question.client);
   pending->reported = true;
   pending->client->unreported--;
 }
@@ -116,22 +115,33 @@ static void append_string(struct bytes *out, struct text text) {
   bytes_append_u8(out, '"');
 }
 
+void stored_value_append(struct bytes *json, struct text value) {
+  const size_t start = json->size;
+  if (value.size > 0)
+    bytes_append(json, value.data, value.size);
+  bytes_append_u8(json, 0);
+  json->size--;
+  if (!jscan_is_valid((const char *)json->data + start, value.size)) {
+    json->size = start;
+    append_string(json, value);
+  }
+}
+
 void question_answer(struct question *question, struct text value) {
   struct bytes text = {0};
-  if (value.size > 0)
-    bytes_append(&text, value.data, value.size);
-  bytes_append_u8(&text, 0);
-  text.size--;
-  if (value.data && !jscan_is_valid((const char *)text.data, text.size)) {
-    bytes_clear(&text);
-    append_string(&text, value);
-  }
+  if (value.data)
+    stored_value_append(&text, value);
   finish(question, "ok", "value", value.data ? text_of_bytes(&text) : value);
   bytes_free(&text);
 }
 
+bool question_is_awaited(const struct question *question) {
+  return !CONTAINER_OF(question, const struct pending_request, question)->reported;
+}
+
 static const char *lost_type(enum asked_function function) {
-  const unsigned changing = ASKED_BIT(ASKED_WRITE) | ASKED_BIT(ASKED_CAS) | ASKED_BIT(ASKED_DELETE);
+  const unsigned changing =
+      ASKED_BIT(ASKED_WRITE) | ASKED_BIT(ASKED_CAS) | ASKED_BIT(ASKED_DELETE) | ASKED_BIT(ASKED_TRIM);
   return changing & ASKED_BIT(function) ? "info" : "fail";
 }
 
@@ -313,6 +323,13 @@ static bool split(struct question *question) {
          !json.problem;
 }
 
+static bool read_offset(struct question *question) {
+  if (!question->key.data || !question->value.data)
+    return false;
+  struct jscan json = jscan_make(question->value.data, question->value.size);
+  return jscan_signed(&json, &question->offset);
+}
+
 /* Parses an input line. Returns false if it is not a valid request. */
 static bool read_line(struct pending_request *pending, size_t size, int *function) {
   struct jscan json = jscan_make(pending->line, size);
@@ -327,7 +344,7 @@ static bool read_line(struct pending_request *pending, size_t size, int *functio
     else if (jscan_string_is(&member, "value"))
       jscan_skip(&json, &question->value);
     else if (jscan_string_is(&member, "client"))
-      jscan_signed(&json, &pending->number);
+      jscan_signed(&json, &pending->question.client);
     else
       jscan_skip(&json, NULL);
   *function = json.problem ? -1 : find_function(&name);
@@ -344,7 +361,7 @@ static void take_line(struct client *client, const char *line, size_t size) {
   /* Half of the limit leaves time to report the refusal instead of a timeout. */
   *pending = (struct pending_request){
       .client = client,
-      .number = -1,
+      .question = {.client = -1, .model = client->model},
       .until_ns = now_ns + client->limit_ns,
       .patient_until_ns = now_ns + MIN(client->protocol->reconnect_limit_ns, client->limit_ns / 2)};
   memcpy(pending->line, line, size);
@@ -353,12 +370,12 @@ static void take_line(struct client *client, const char *line, size_t size) {
   if (!understood)
     fprintf(stderr, "invalid request: %s\n", shown(pending->line));
   if (!understood || function < 0 || !(client->protocol->functions & ASKED_BIT(function)) ||
-      (function == ASKED_CAS && !split(&pending->question))) {
-    print_result(client, "unsupported", NULL, (struct text){0}, pending->number);
+      (function == ASKED_CAS && !split(&pending->question)) ||
+      ((function == ASKED_POLL || function == ASKED_TRIM) && !read_offset(&pending->question))) {
+    print_result(client, "unsupported", NULL, (struct text){0}, pending->question.client);
     free(pending);
     return;
   }
-  pending->question.has_versions = client->has_versions;
   pending->question.function = (enum asked_function)function;
   *(client->last ? &client->last->next : &client->first) = pending;
   client->last = pending;
@@ -491,14 +508,15 @@ static const struct protocol *find_protocol(const char *name, struct error *erro
   return NULL;
 }
 
-int builtin_client_run(const char *name, bool has_versions, struct error *error) {
-  struct client client = {.protocol = find_protocol(name, error), .has_versions = has_versions};
+int builtin_client_run(const char *name, enum builtin_model model, struct error *error) {
+  struct client client = {.protocol = find_protocol(name, error), .model = model};
   const char *timeout = getenv("TIMEOUT");
   const double seconds = timeout ? atof(timeout) : 0;
   if (!client.protocol || find_node(&client.address, error) != 0)
     return ERR_BAD_INPUT;
-  if (has_versions && !client.protocol->has_versions)
-    return error_set(error, ERR_BAD_INPUT, "the client %s has no versions: omit --versions", name);
+  const char *lacking = model == BUILTIN_VERSIONS ? "versions" : "changes";
+  if (model != BUILTIN_PLAIN && !client.protocol->has_revisions)
+    return error_set(error, ERR_BAD_INPUT, "the client %s has no %s: omit --%s", name, lacking, lacking);
   client.limit_ns = (int64_t)(TIMEOUT_PART * (seconds > 0 ? seconds : TIMEOUT_SECONDS) * (double)NS_PER_S);
   uv_loop_init(&client.loop);
   uv_pipe_init(&client.loop, &client.input, 0);

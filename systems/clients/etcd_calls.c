@@ -17,7 +17,7 @@ static ProtobufCBinaryData data_of(struct text text) {
   return (ProtobufCBinaryData){text.size, (uint8_t *)(uintptr_t)text.data};
 }
 
-static void pack(struct bytes *out, const ProtobufCMessage *message) {
+void etcd_pack(struct bytes *out, const ProtobufCMessage *message) {
   const size_t size = protobuf_c_message_get_packed_size(message);
   unsigned char *at = bytes_reserve(out, GRPC_PREFIX + size);
   protobuf_c_message_pack(message, at + GRPC_PREFIX);
@@ -35,7 +35,7 @@ static void pack_list(const struct etcd_request *request, struct bytes *out) {
   range.key = data_of(text_of_bytes(&from));
   range.range_end = data_of(text_make(to, from.size));
   range.keys_only = true;
-  pack(out, &range.base);
+  etcd_pack(out, &range.base);
   free(to);
   bytes_free(&from);
 }
@@ -60,7 +60,7 @@ static void pack_swap(const struct etcd_request *request, struct bytes *out) {
   transaction.n_compare = transaction.n_success = 1;
   transaction.compare = compares;
   transaction.success = operations;
-  pack(out, &transaction.base);
+  etcd_pack(out, &transaction.base);
 }
 
 /* Encodes the request into `out` and returns its gRPC method. */
@@ -69,11 +69,12 @@ static const char *encode(const struct etcd_request *request, struct bytes *out)
   Etcdserverpb__PutRequest put = ETCDSERVERPB__PUT_REQUEST__INIT;
   Etcdserverpb__DeleteRangeRequest removal = ETCDSERVERPB__DELETE_RANGE_REQUEST__INIT;
   Etcdserverpb__MoveLeaderRequest move = ETCDSERVERPB__MOVE_LEADER_REQUEST__INIT;
+  Etcdserverpb__CompactionRequest compaction = ETCDSERVERPB__COMPACTION_REQUEST__INIT;
   Etcdserverpb__Empty nothing = ETCDSERVERPB__EMPTY__INIT;
   switch (request->kind) {
   case ETCD_GET:
     range.key = data_of(request->key);
-    pack(out, &range.base);
+    etcd_pack(out, &range.base);
     return "/etcdserverpb.KV/Range";
   case ETCD_LIST:
     pack_list(request, out);
@@ -81,30 +82,34 @@ static const char *encode(const struct etcd_request *request, struct bytes *out)
   case ETCD_PUT:
     put.key = data_of(request->key);
     put.value = data_of(request->value);
-    pack(out, &put.base);
+    etcd_pack(out, &put.base);
     return "/etcdserverpb.KV/Put";
   case ETCD_DELETE:
     removal.key = data_of(request->key);
-    pack(out, &removal.base);
+    etcd_pack(out, &removal.base);
     return "/etcdserverpb.KV/DeleteRange";
   case ETCD_SWAP:
     pack_swap(request, out);
     return "/etcdserverpb.KV/Txn";
+  case ETCD_COMPACT:
+    compaction.revision = request->revision;
+    etcd_pack(out, &compaction.base);
+    return "/etcdserverpb.KV/Compact";
   case ETCD_MOVE_LEADER:
     move.target_id = request->member;
-    pack(out, &move.base);
+    etcd_pack(out, &move.base);
     return "/etcdserverpb.Maintenance/MoveLeader";
   case ETCD_FIND_MEMBER:
-    pack(out, &nothing.base);
+    etcd_pack(out, &nothing.base);
     return "/etcdserverpb.Cluster/MemberList";
   case ETCD_STATUS:
-    pack(out, &nothing.base);
+    etcd_pack(out, &nothing.base);
     return "/etcdserverpb.Maintenance/Status";
   case ETCD_HASH:
     break;
   }
   /* `Hash` would also cover what healthy members store differently, such as the order of the voters. */
-  pack(out, &nothing.base);
+  etcd_pack(out, &nothing.base);
   return "/etcdserverpb.Maintenance/HashKV";
 }
 
@@ -128,11 +133,22 @@ static void on_range(const struct etcd_call *call, struct etcd_answer *answer, c
   DISCARD(etcdserverpb__range_response, response);
 }
 
+static void read_put(struct etcd_answer *answer, const unsigned char *message, size_t size) {
+  Etcdserverpb__PutResponse *response = UNPACK(etcdserverpb__put_response, message, size);
+  if (response) {
+    answer->error = NULL;
+    answer->count = 1;
+    answer->revision = response->header ? response->header->revision : 0;
+  }
+  DISCARD(etcdserverpb__put_response, response);
+}
+
 static void read_deleted(struct etcd_answer *answer, const unsigned char *message, size_t size) {
   Etcdserverpb__DeleteRangeResponse *response = UNPACK(etcdserverpb__delete_range_response, message, size);
   if (response) {
     answer->error = NULL;
     answer->count = (size_t)response->deleted;
+    answer->revision = response->header ? response->header->revision : 0;
   }
   DISCARD(etcdserverpb__delete_range_response, response);
 }
@@ -189,8 +205,9 @@ static void take_answer(const struct etcd_call *call, const unsigned char *messa
     on_range(call, &answer, message, size);
     return;
   case ETCD_PUT:
-    answer = (struct etcd_answer){.count = 1};
+    read_put(&answer, message, size);
     break;
+  case ETCD_COMPACT:
   case ETCD_MOVE_LEADER:
     answer.error = NULL;
     break;

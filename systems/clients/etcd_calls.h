@@ -10,7 +10,8 @@ enum etcd_request_kind {
   ETCD_LIST, /* lists the keys below `key`, a directory without a trailing slash */
   ETCD_PUT,
   ETCD_DELETE,
-  ETCD_SWAP, /* puts only if the current value is `expected` */
+  ETCD_SWAP,    /* puts only if the current value is `expected` */
+  ETCD_COMPACT, /* drops the changes before `revision` */
   ETCD_STATUS,
   ETCD_FIND_MEMBER, /* looks up the member named `key` */
   ETCD_MOVE_LEADER, /* transfers leadership to `member`; must be sent to the leader */
@@ -21,6 +22,7 @@ struct etcd_request {
   enum etcd_request_kind kind;
   struct text key, value, expected; /* need to be valid only during etcd_call() */
   uint64_t member;
+  int64_t revision;
   bool by_version; /* for ETCD_SWAP: `expected` is the key's version as JSON, and not its value */
 };
 
@@ -34,8 +36,8 @@ struct etcd_answer {
   /* ETCD_STATUS, ETCD_HASH: the responding node's id. ETCD_FIND_MEMBER: the id of the member found, or 0 if
    * there is none. */
   uint64_t member;
-  uint64_t leader; /* id of the leader according to this node */
-  int64_t revision;
+  uint64_t leader;  /* id of the leader according to this node */
+  int64_t revision; /* of the store, which after a change is that of the change */
   uint32_t hash;
 };
 
@@ -43,5 +45,9 @@ typedef void etcd_done(void *context, const struct etcd_answer *answer);
 
 /* Starts a request. `done` is called once, from grpc_receive() or grpc_free(). */
 void etcd_call(struct grpc *grpc, const struct etcd_request *request, etcd_done *done, void *context);
+
+/* Stores a message in `out` as the request of a gRPC call. */
+struct ProtobufCMessage;
+void etcd_pack(struct bytes *out, const struct ProtobufCMessage *message);
 
 #endif

@@ -14,7 +14,9 @@ struct grpc_call {
   struct bytes answer;
   struct bytes error_text; /* the grpc-message header */
   int status;
-  grpc_done *done;
+  int32_t stream;
+  grpc_each *each; /* NULL for a call with one response */
+  grpc_done *done; /* NULL once it is cancelled */
   void *context;
   bool under_way;
   struct grpc_call *next;      /* list of all calls */
@@ -41,9 +43,9 @@ static struct grpc_call *take_call(struct grpc *grpc) {
 }
 
 static void end_call(struct grpc *grpc, struct grpc_call *call, int status) {
-  if (status == 0)
+  if (status == 0 && !call->each)
     call->done(call->context, 0, call->answer.data + GRPC_PREFIX, call->answer.size - GRPC_PREFIX);
-  else
+  else if (call->done)
     call->done(call->context, status, call->error_text.data, call->error_text.size);
   bytes_free(&call->request);
   bytes_free(&call->error_text);
@@ -84,6 +86,29 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
   return 0;
 }
 
+/* Returns the size of the complete, uncompressed message at this position of the response, or 0. A message
+ * has a flag byte, a length and the data. */
+static size_t message_size(const struct bytes *answer, size_t at) {
+  uint32_t big;
+  if (answer->size - at < GRPC_PREFIX || answer->data[at] != 0)
+    return 0;
+  memcpy(&big, answer->data + at + 1, sizeof big);
+  const size_t size = (size_t)be32toh(big) + GRPC_PREFIX;
+  return size <= answer->size - at ? size : 0;
+}
+
+static bool is_one_message(const struct bytes *answer) {
+  return answer->size > 0 && message_size(answer, 0) == answer->size;
+}
+
+static void pass_on_messages(struct grpc_call *call) {
+  size_t at = 0;
+  for (size_t size; (size = message_size(&call->answer, at)) > 0; at += size)
+    if (call->done)
+      call->each(call->context, call->answer.data + at + GRPC_PREFIX, size - GRPC_PREFIX);
+  bytes_consume(&call->answer, at);
+}
+
 static int on_chunk(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *data, size_t size,
                     void *user) {
   struct grpc_call *call = nghttp2_session_get_stream_user_data(session, stream);
@@ -94,16 +119,9 @@ static int on_chunk(nghttp2_session *session, uint8_t flags, int32_t stream, con
   if (call->answer.size + size > ANSWER_MAX)
     return NGHTTP2_ERR_CALLBACK_FAILURE;
   bytes_append(&call->answer, data, size);
+  if (call->each)
+    pass_on_messages(call);
   return 0;
-}
-
-/* Returns true if the response is one complete, uncompressed message: a flag byte, a length and the data. */
-static bool whole(const struct bytes *answer) {
-  uint32_t big;
-  if (answer->size < GRPC_PREFIX || answer->data[0] != 0)
-    return false;
-  memcpy(&big, answer->data + 1, sizeof big);
-  return be32toh(big) == answer->size - GRPC_PREFIX;
 }
 
 static int on_stream_close(nghttp2_session *session, int32_t stream, uint32_t code, void *user) {
@@ -111,7 +129,8 @@ static int on_stream_close(nghttp2_session *session, int32_t stream, uint32_t co
   struct grpc_call *call = nghttp2_session_get_stream_user_data(session, stream);
   if (!call)
     return 0;
-  const bool torn = code != NGHTTP2_NO_ERROR || (call->status == 0 && !whole(&call->answer));
+  const bool torn =
+      code != NGHTTP2_NO_ERROR || (call->status == 0 && !call->each && !is_one_message(&call->answer));
   end_call(grpc, call, torn ? -1 : call->status);
   return 0;
 }
@@ -155,13 +174,15 @@ static nghttp2_nv header(const char *name, const char *value) {
                       NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE};
 }
 
-void grpc_call(struct grpc *grpc, const char *method, struct bytes *request, grpc_done *done, void *context) {
+int32_t grpc_stream(struct grpc *grpc, const char *method, struct bytes *request, grpc_each *each,
+                    grpc_done *done, void *context) {
   assert(request->size >= GRPC_PREFIX);
   struct grpc_call *call = take_call(grpc);
   call->request = *request;
   *request = (struct bytes){0};
   call->sent = 0;
   call->status = -1;
+  call->each = each;
   call->done = done;
   call->context = context;
   const uint32_t big = htobe32((uint32_t)(call->request.size - GRPC_PREFIX));
@@ -175,9 +196,22 @@ void grpc_call(struct grpc *grpc, const char *method, struct bytes *request, grp
   };
   const nghttp2_data_provider body = {.source.ptr = call, .read_callback = on_body};
   /* This fails only if memory runs out, or after 2^30 calls. */
-  const int32_t stream =
-      nghttp2_submit_request(grpc->session, NULL, headers, ARRAY_SIZE(headers), &body, call);
-  assert(stream > 0);
+  call->stream = nghttp2_submit_request(grpc->session, NULL, headers, ARRAY_SIZE(headers), &body, call);
+  assert(call->stream > 0);
+  return call->stream;
+}
+
+void grpc_call(struct grpc *grpc, const char *method, struct bytes *request, grpc_done *done, void *context) {
+  grpc_stream(grpc, method, request, NULL, done, context);
+}
+
+void grpc_cancel(struct grpc *grpc, int32_t stream) {
+  struct grpc_call *call = grpc->all;
+  while (!call->under_way || call->stream != stream)
+    call = call->next;
+  assert(call->each && call->done);
+  call->done = NULL;
+  nghttp2_submit_rst_stream(grpc->session, NGHTTP2_FLAG_NONE, stream, NGHTTP2_CANCEL);
 }
 
 const char *grpc_receive(struct grpc *grpc, const void *data, size_t size) {

@@ -3,7 +3,7 @@
 #ifndef ASSAY_SYSTEMS_CLIENTS_PROTOCOL_H
 #define ASSAY_SYSTEMS_CLIENTS_PROTOCOL_H
 
-#include "base/base.h"
+#include "systems/clients/builtin.h"
 
 enum asked_function {
   ASKED_WRITE, /* also "put" */
@@ -11,6 +11,8 @@ enum asked_function {
   ASKED_CAS,
   ASKED_DELETE,
   ASKED_EXISTS,
+  ASKED_POLL,
+  ASKED_TRIM,
   ASKED_PRIMARY,
   ASKED_TRANSFER,
   ASKED_DIGEST,
@@ -21,8 +23,10 @@ enum asked_function {
 struct question {
   enum asked_function function;
   struct text key, value, expected;
-  bool has_versions; /* the model is versioned-key-value */
-  void *speaker;     /* the protocol state that it was sent with */
+  int64_t offset; /* the value of a poll or a trim */
+  int64_t client; /* the logical client, or -1 if the request names none */
+  enum builtin_model model;
+  void *speaker; /* the protocol state that it was sent with */
 };
 
 /* The protocol must call exactly one of the next three functions for each question, from any of its
@@ -35,6 +39,12 @@ void question_refuse(struct question *question, const char *error);
 /* Reports an unknown outcome: "info" for a mutation, "fail" for anything else. */
 void question_lose(struct question *question, const char *error);
 
+/* Returns false if the question has timed out, so that its result will be dropped. */
+bool question_is_awaited(const struct question *question);
+
+/* Appends a value from the system as JSON: as it is, or else as a string. */
+void stored_value_append(struct bytes *json, struct text value);
+
 struct connection;
 
 /* Reports that the node is ready for all functions. */
@@ -42,7 +52,7 @@ void connection_ready(struct connection *connection);
 
 struct protocol {
   const char *name;
-  bool has_versions;  /* it supports the model versioned-key-value */
+  bool has_revisions; /* it supports every enum builtin_model */
   unsigned functions; /* ASKED_BIT mask of the supported functions */
   unsigned at_once;   /* ASKED_BIT mask of the functions that may be sent before connection_ready() */
   /* How long a request waits for a connection that the node refuses. Without it, the refusals during an

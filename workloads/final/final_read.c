@@ -192,6 +192,15 @@ static void take_next_item(struct final_read *read, struct client_session *sessi
 
 static void end_round(struct final_read *read);
 
+/* A new subscription may have nothing for its first poll, so the next poll must go to the same client. */
+static bool takes_part(const struct client_process *process, size_t session) {
+  const size_t node = process->sessions[session].final_node;
+  for (size_t i = 0; i < session && read_plan_subscribes(process->plan); i++)
+    if (process->sessions[i].final_node == node)
+      return false;
+  return node != 0;
+}
+
 static void begin_round(uv_timer_t *timer) {
   struct client_process *process = timer->data;
   struct final_read *read = process->final_read;
@@ -201,7 +210,7 @@ static void begin_round(uv_timer_t *timer) {
     read->nodes[i].misses = 0;
   }
   for (size_t i = 0; i < process->session_count && !process->stopping; i++)
-    if (process->sessions[i].final_node != 0)
+    if (takes_part(process, i))
       take_next_item(read, &process->sessions[i]);
   if (process->busy == 0 && !process->stopping)
     end_round(read);

@@ -45,6 +45,10 @@ bool read_plan_is_supported(const struct read_plan *plan) {
   return has_succeeded(plan, plan->reader);
 }
 
+bool read_plan_subscribes(const struct read_plan *plan) {
+  return plan->model && plan->model->has_subscriptions;
+}
+
 bool read_plan_drains(const struct read_plan *plan) {
   return plan->drains;
 }

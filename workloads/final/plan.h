@@ -40,6 +40,9 @@ bool read_plan_is_supported(const struct read_plan *plan);
 /* Returns true if reading removes data, so that an unknown outcome can hide a loss. */
 bool read_plan_drains(const struct read_plan *plan);
 
+/* Returns true if a client answers the polls from subscriptions of its own. */
+bool read_plan_subscribes(const struct read_plan *plan);
+
 /* The progress of reading one item at one node. All zero is valid before reading_begin(). */
 struct reading {
   const struct read_plan *plan;

@@ -122,7 +122,8 @@ const struct family_reader transaction_reader = {observe_call, finish_transactio
 static void observe_log(struct read_plan *plan, const struct arguments *arguments, enum outcome outcome,
                         const struct answer *answer) {
   observe_call(plan, arguments, outcome, answer);
-  if (outcome != OUTCOME_OK)
+  /* In a log that several keys share, the first remaining offset may follow all entries of this one. */
+  if (outcome != OUTCOME_OK || log_is_trimmed(answer->value))
     return;
   struct log_end *end =
       hash_table_add(&plan->ends, sizeof *end, checksum(arguments->key.data, arguments->key.size));

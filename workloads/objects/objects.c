@@ -41,7 +41,8 @@ const struct call_function *draw_function(const struct draw *draw, const struct 
   size_t count = 0;
   const unsigned reads = draw->only_reads ? reads_of(draw->workload, all) & ~draw->unsupported : 0;
   for (int i = 0; all[i].name; i++)
-    if ((reads ?: ~draw->unsupported) >> i & 1 && can_take(draw->set, object, all[i].takes))
+    if ((reads ?: ~draw->unsupported) >> i & 1 && all[i].weight > 0 &&
+        can_take(draw->set, object, all[i].takes))
       weights[count++] = (struct weight){(enum operation_kind)i, all[i].weight};
   return &all[count > 0 ? (int)draw_kind(draw->random, weights, count) : 0];
 }
@@ -274,7 +275,8 @@ const struct workload *workload_of_model(const char *model) {
       [MODEL_LIST_APPEND] = &workload_lists.workload,
       [MODEL_RW_REGISTER] = &workload_rw_registers.workload,
       [MODEL_LOG] = &workload_logs[0].workload,
-      [MODEL_AT_LEAST_ONCE_LOG] = &workload_logs[1].workload};
+      [MODEL_AT_LEAST_ONCE_LOG] = &workload_logs[1].workload,
+      [MODEL_CHANGE_STREAM] = &workload_change_stream.workload};
   return others[model_named(text_of(model))];
 }
 

@@ -87,6 +87,10 @@ bool lists_is_single_step(uint32_t form);
 
 /* Indexed by the model's `redelivers`. */
 extern const struct object_workload workload_logs[2];
+extern const struct object_workload workload_change_stream;
+
+/* Replaces the write that was drawn by a trim of its log. Returns false if there is nothing to trim. */
+bool logs_replace_by_trim(struct draw *draw);
 
 /* ---- files.c ---- */
 

@@ -15,6 +15,12 @@
 #define APPEND(value, offset) OP(9, "ok", "append", #value, #offset, " :key :x")
 #define FROM(type, offset, entries, more) OP(0, type, "poll", #offset, "[" entries "]", " :key :x" more)
 #define FINAL(offset, entries) FROM("ok", offset, entries, " :final true")
+#define STEPS(process, type, f, asked, answer) OP(process, type, f, "[" asked "]", "[" answer "]", "")
+#define SEEN(type, entries) STEPS(1, type, "poll", "[:poll]", "[:poll {:x [" entries "]}]")
+#define CALL(type, f, asked, answer) OP(9, type, f, asked, answer, " :key :x")
+#define TRIM(type, offset) CALL(type, "trim", #offset, "nil")
+#define TRIMMED(first) OP(0, "ok", "poll", "0", "{:trimmed " #first "}", " :key :x")
+#define APPENDED APPEND(10, 0) APPEND(11, 1) APPEND(12, 2)
 #define THREE SEND(0, 10) SEND(1, 11) SEND(2, 12)
 #define ALL "[0 10] [1 11] [2 12]"
 
@@ -68,6 +74,32 @@ Test(logs, each_anomaly_has_its_name_and_only_repetitions_are_allowed_at_least_o
       {THREE POLL(1, ALL) POLL(0, "[0 10]") ASSIGN(0, "assign", "[:x :y]") POLL(0, "[2 12]"),
        "skipped entry"},
       {THREE POLL(1, ALL) POLL(0, "[0 10]") NO_RESULT(0, "fail", "") POLL(0, "[2 12]"), "skipped entry"},
+      {THREE SEEN("fail", "[0 11]"), "two values at one offset"},
+      {THREE SEEN("info", "[0 10] [2 12]"), "lost write"},
+      {APPENDED FROM("fail", 0, "[0 10] [2 12]", ""), "lost write"},
+      {THREE POLL(1, "[0 10]") SEEN("fail", "[1 11]") SEND(3, 13) POLL(1, "[3 13]"), "lost write"},
+      {STEPS(9, "ok", "send", "[:send :x 10] [:send :x 11]", "[:send :x [0 10]] [:send :x [1 11]]")
+           POLL(0, "[1 11]"),
+       "lost write"},
+      {THREE STEPS(0, "ok", "poll", "[:poll] [:poll]", "[:poll {:x [[0 10]]}] [:poll {:x [[2 12]]}]"),
+       "lost write"},
+      {STEPS(9, "fail", "send", "[:send :y 10] [:send :x 10]", "") POLL(0, "[0 10]"), "dirty read"},
+      {APPENDED TRIMMED(1), "lost write"},
+      {APPENDED TRIM("ok", 1) TRIMMED(2), "lost write"},
+      {APPENDED TRIM("fail", 1) TRIMMED(1), "lost write"},
+      {APPENDED TRIMMED(1) TRIM("ok", 1), "lost write"},
+      {APPENDED TRIM("ok", 1) FROM("ok", 0, "[1 11]", ""), "lost write"},
+      {APPENDED TRIM("ok", 1) TRIMMED(1) FROM("ok", 1, "[2 12]", ""), "lost write"},
+      {APPENDED CALL("ok", "delete", "nil", "3") APPEND(13, 4) FROM("ok", 2, "[2 12] [4 13]", ""),
+       "lost write"},
+      {APPENDED CALL("ok", "delete", "nil", "nil") FROM("ok", 3, "[3 nil]", ""),
+       "read of a value that was never written"},
+      {SEND(0, 10) SEEN("info", "[0 10] [1 10]"), "duplicate write", true},
+      {SEND(0, 9) STEPS(9, "info", "send", "[:send :x 10]", "[:send :x [1 10]]") POLL(0, "[0 9] [6 10]"),
+       "duplicate write", true},
+      {STEPS(9, "ok", "send", "[:send :x 10] [:send :x 11]", "[:send :x [1 10]] [:send :x [0 11]]")
+           POLL(0, "[0 11] [1 10]"),
+       "reordered writes", true},
       {SEND(0, 10) POLL(0, "[0 10] [1 10]"), "duplicate write", true},
       {THREE POLL(0, ALL) POLL(0, "[2 12]"), "poll that goes back", true},
       {APPEND(10, 0) APPEND(11, 1) FROM("ok", 1, "[0 10] [1 11]", ""), "poll that goes back", true},
@@ -96,6 +128,19 @@ Test(logs, a_history_without_a_violation_says_what_it_lacks) {
       {SEND(-1, 10) SEND(-1, 11) POLL(0, "[4 10] [5 11]"),
        "valid; 2 of the acknowledged appends returned no offset"},
       {THREE POLL(0, ALL) REWIND(1) POLL(1, "[0 10]"), "valid; the final read did not reach 2"},
+      {THREE POLL(1, "[0 10]") SEEN("fail", "[1 11]") POLL(1, "[1 11] [2 12]"), "valid; no warning"},
+      {THREE POLL(1, "[0 10]") SEEN("fail", "[1 11]") POLL(1, "[2 12]"), "valid; no warning"},
+      {THREE POLL(0, ALL) SEEN("info", "\"timeout\""), "valid; no warning"},
+      {CALL("info", "append", "10", "0") FROM("ok", 0, "[4 10]", "") APPEND(11, 5)
+           FROM("ok", 5, "[5 11]", ""),
+       "valid; no warning"},
+      {THREE STEPS(0, "ok", "poll", "[:poll] [:poll] [:poll]",
+                   "[:poll {:y nil}] [:poll] [:poll {:x [" ALL "]}]"),
+       "valid; no warning"},
+      {APPENDED TRIM("info", 2) TRIMMED(2) FINAL(2, "[2 12]") FINAL(3, ""), "valid; no warning"},
+      {CALL("ok", "put", "10", "1") CALL("info", "delete", "nil", "nil") FROM("ok", 0, "[1 10] [2 nil]", ""),
+       "valid; no warning"},
+      {APPENDED FROM("ok", 0, ALL, "") TRIM("ok", 3) TRIMMED(3) FINAL(3, ""), "vacuous"},
       {THREE POLL(0, ALL) REWIND(1) NO_RESULT(1, "fail", ""), "vacuous"},
       {THREE POLL(0, ""), "vacuous"},
       {ASSIGN(0, "assign", "[:x]"), "vacuous"},
@@ -113,14 +158,18 @@ Test(logs, transactions_and_malformed_operations_are_refused_with_their_place) {
   static const char *const cases[][2] = {
       {OP(0, "ok", "txn", "[[:send :x 1] [:poll]]", "[[:send :x [0 1]] [:poll {}]]", ""),
        "index 0: this is a Kafka transaction"},
-      {SEND(0, 10) OP(0, "info", "send", "[[:send :x 1] [:send :y 1]]", "nil", ""),
+      {SEND(0, 10) OP(0, "info", "send", "[[:send :x 1] [:poll]]", "nil", ""),
        "index 2: this is a Kafka transaction"},
       {SEND(0, 10) SEND(1, 10), "index 2: this entry was appended to its log before"},
       {SEND(0, 10) POLL(0, "[0]"), "index 2: a poll must return a list"},
       {SEND(0, 10) POLL(0, "[0.5 10]"), "index 2: a poll must return a list"},
       {SEND(0, 10) POLL(0, "[9223372036854775807 10]"), "index 2: a poll must return a list"},
       {APPEND(10, "a") FINAL(0, ""), "index 0: an append must return its offset"},
-      {SEND(0, 10) OP(0, "ok", "trim", "1", "1", ""), "index 2: the model log has only"},
+      {SEND(0, 10) OP(0, "ok", "seek", "1", "1", ""), "index 2: the model log has only"},
+      {SEND(0, 10) TRIM("ok", nil), "index 2: the argument of a trim"},
+      {APPEND(10, 0) OP(0, "ok", "poll", "0", "{:first 1}", " :key :x"),
+       "index 2: a poll must return a list"},
+      {STEPS(9, "ok", "send", "[:send :x 10] [:send :x 11]", "[:send :x [0 10]]"), "index 0: a send must be"},
   };
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
     expect(cases[i][0], NULL, cases[i][1]);

@@ -142,6 +142,23 @@ void rotation_choose(const struct rotation *rotation, size_t episode, struct set
     rotation_apply(rotation, (size_t)(best - rotation->workloads), settings);
 }
 
+static bool may_trim(const struct settings *settings) {
+  const struct system_description *system = settings->cluster.system;
+  const char *model = system->models.count > 1 && system_lists_model(system, settings->workload)
+                          ? settings->workload
+                          : system->model;
+  return system->retention.is_requested && family_of(model_traits(text_of(model)))->has_offsets;
+}
+
+void rotation_alternate_trims(const struct rotation *rotation, size_t episode, bool begins_without,
+                              struct settings *settings) {
+  struct flag_list *left_out = &settings->leave_out;
+  const bool is_first_kind = rotation->trimmable_runs[episode] % 2 == 0;
+  if (may_trim(settings) && is_first_kind == begins_without &&
+      left_out->count + 1 < ARRAY_SIZE(left_out->items))
+    left_out->items[left_out->count++] = "trim";
+}
+
 /* Returns NULL if there is no choice. */
 static struct rotated *workload_of(struct rotation *rotation, const struct settings *settings) {
   FOR_EACH_WORKLOAD (at, rotation)
@@ -162,6 +179,7 @@ bool rotation_drop_unsupported(struct rotation *rotation, const struct settings 
 }
 
 void rotation_count(struct rotation *rotation, size_t episode, const struct settings *settings, int change) {
+  rotation->trimmable_runs[episode] += may_trim(settings) ? change : 0;
   struct rotated *own = workload_of(rotation, settings);
   if (!own)
     return;
@@ -172,9 +190,9 @@ void rotation_count(struct rotation *rotation, size_t episode, const struct sett
 void rotation_record(struct rotation *rotation, size_t episode, const struct settings *settings,
                      const json_t *result, bool is_conclusive) {
   struct rotated *own = workload_of(rotation, settings);
+  rotation_count(rotation, episode, settings, 1);
   if (!own)
     return;
-  rotation_count(rotation, episode, settings, 1);
   own->has_ended = true;
   own->has_concluded |= is_conclusive;
   const json_t *locks = situations_find(json_object_get(result, "features"), FEATURE_OF_FCNTL);

@@ -13,8 +13,9 @@ struct rotation {
     int64_t runs, runs_in_episode[STRATEGY_EPISODES];
     bool is_dropped, has_ended, has_concluded; /* The counts include runs that have not ended. */
   } workloads[MODEL_COUNT];
-  size_t first;          /* Of those that have had as many runs, this one or the next comes first. */
-  size_t count;          /* 0 if there is no choice */
+  size_t first; /* Of those that have had as many runs, this one or the next comes first. */
+  size_t count; /* 0 if there is no choice */
+  int64_t trimmable_runs[STRATEGY_EPISODES]; /* Those of a log whose description requests trims */
   bool has_broken_locks; /* Even without faults, so the other workloads must not rely on them */
 };
 
@@ -38,6 +39,10 @@ bool rotation_has_tried_all(const struct rotation *rotation);
 void rotation_apply(const struct rotation *rotation, size_t index, struct settings *settings);
 /* Applies the workload that this episode has had least often. */
 void rotation_choose(const struct rotation *rotation, size_t episode, struct settings *settings);
+/* Leaves out the trims of a log in every second run of the episode. Trims have bugs of their own, but also
+ * remove the entries that a loss or a replay would show. */
+void rotation_alternate_trims(const struct rotation *rotation, size_t episode, bool begins_without,
+                              struct settings *settings);
 
 /* Returns true if the result says that the mount does not support the workload, which then gets no more runs.
  */

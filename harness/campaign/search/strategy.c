@@ -538,6 +538,9 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
       (run->has_crash_points &&
        pool_select(&strategy->pool, "disk-power-loss-one,disk-power-loss-all", pool_is_usable).count > 0);
   rotation_choose(&strategy->rotation, run->episode, settings);
+  /* What rounds do to a node shows only in the entries from before them. */
+  rotation_alternate_trims(&strategy->rotation, run->episode, episodes[run->episode].rounds != NO_ROUNDS,
+                           settings);
   const bool is_new_workload = !rotation_has_tried_all(&strategy->rotation);
   run->is_measurement = strategy->runs == 0 && (run->turns & kinds_named("partition")) &&
                         begins_with_measurement(strategy) && speeds_suit_workload(settings) &&

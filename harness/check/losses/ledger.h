@@ -42,6 +42,7 @@ struct object {
    * there. */
   int64_t read_until;
   bool is_at_end;
+  int64_t trimmed_until; /* The highest offset that a final poll has named as the first */
 
   /* For paths. `made` and `removed` are the latest invocation of a creation, and of a removal, that was
    * acknowledged before the final read. Each `may_` field is the latest end of a creation, a rename to this

@@ -74,18 +74,28 @@ static void count_elements(struct losses *losses) {
 
 /* ---- Logs: a final read is several polls, which begin at 0 and end with an empty one. ---- */
 
+static void read_log_until(struct object *object, int64_t end) {
+  object->is_at_end &= end <= object->read_until;
+  object->read_until = end <= object->read_until ? object->read_until : end;
+}
+
 static void take_final_poll(struct losses *losses, struct object *object, const struct log_call *call) {
   struct log_reader reader = log_reader_make(call);
   bool is_empty = true;
-  while (log_next_key(&reader))
-    while (log_next_entry(&reader)) {
-      struct item *item = ledger_item(losses, object, reader.value);
-      item->repeated |= item->seen++ > 0 && item->seen_at != (uint32_t)reader.offset;
-      item->seen_at = (uint32_t)reader.offset;
-      is_empty = false;
-      object->is_at_end &= reader.offset < object->read_until;
-      object->read_until = reader.offset < object->read_until ? object->read_until : reader.offset + 1;
-    }
+  if (log_next_key(&reader) && reader.is_trimmed) {
+    is_empty = reader.first <= call->offset;
+    object->trimmed_until = reader.first < object->trimmed_until ? object->trimmed_until : reader.first;
+    read_log_until(object, reader.first);
+  }
+  while (log_next_entry(&reader)) {
+    is_empty = false;
+    read_log_until(object, reader.offset + 1);
+    if (spells_null(reader.value)) /* A delete */
+      continue;
+    struct item *item = ledger_item(losses, object, reader.value);
+    item->repeated |= item->seen++ > 0 && item->seen_at != (uint32_t)reader.offset;
+    item->seen_at = (uint32_t)reader.offset;
+  }
   object->is_at_end |= is_empty && call->offset == object->read_until;
 }
 
@@ -106,7 +116,8 @@ static void count_logs(struct losses *losses) {
       continue;
     struct object *object = ledger_object(losses, call.key);
     struct item *item = ledger_item(losses, object, call.value);
-    item->lost = item->seen == 0 && (call.offset < object->read_until || object->is_at_end);
+    item->lost = item->seen == 0 && call.offset >= object->trimmed_until &&
+                 (call.offset < object->read_until || object->is_at_end);
   }
   count_elements(losses);
 }
@@ -440,6 +451,7 @@ static void count_objects(struct losses *losses) {
   case MODEL_LIST_APPEND:
   case MODEL_LOG:
   case MODEL_AT_LEAST_ONCE_LOG:
+  case MODEL_CHANGE_STREAM:
     break;
   }
 }

@@ -39,6 +39,7 @@ static const char *const real_systems[MODEL_COUNT + 1] = {[MODEL_S3] = "minio",
                                                           [MODEL_POSIX] = "moosefs",
                                                           [MODEL_LOG] = "kafka",
                                                           [MODEL_AT_LEAST_ONCE_LOG] = "kafka",
+                                                          [MODEL_CHANGE_STREAM] = "etcd",
                                                           [MODEL_LIST_APPEND] = "postgresql",
                                                           [MODEL_RW_REGISTER] = "postgresql"};
 

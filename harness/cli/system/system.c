@@ -234,18 +234,24 @@ static int fetch_system_command(int argc, char **argv) {
 
 struct client_settings {
   const char *name;
-  bool has_versions;
+  bool has_versions, has_changes;
 };
 
 static int run_client(void *context, struct error *error) {
   const struct client_settings *settings = context;
-  return builtin_client_run(settings->name, settings->has_versions, error);
+  if (settings->has_versions && settings->has_changes)
+    return error_set(error, ERR_BAD_INPUT, "--versions and --changes select different models: pass one");
+  const enum builtin_model special = settings->has_versions ? BUILTIN_VERSIONS : BUILTIN_CHANGES;
+  return builtin_client_run(settings->name,
+                            settings->has_versions || settings->has_changes ? special : BUILTIN_PLAIN, error);
 }
 
 static int client_system_command(int argc, char **argv) {
   struct client_settings settings = {0};
   const struct flag flags[] = {{"versions", FLAG_BOOL, &settings.has_versions, NULL,
-                                "use get and cas as in the model versioned-key-value (etcd only)", 0, 0}};
+                                "use get and cas as in the model versioned-key-value (etcd only)", 0, 0},
+                               {"changes", FLAG_BOOL, &settings.has_changes, NULL,
+                                "use put and delete as in the model change-stream (etcd only)", 0, 0}};
   return command_run(
       &(struct command_frame){
           .program = "assay system client",

@@ -87,6 +87,8 @@ static const struct smoke_request requests[] = {
      "[[\"r\",\"k1\",2],[\"r\",\"k2\",3],[\"r\",\"k4\",null]]", true},
     {"log", "append", "\"k3\"", "6", NULL, false},
     {"log", "poll", "\"k2\"", "0", "[]", true},
+    {"change-stream", "put", "\"k3\"", "6", NULL, false},
+    {"change-stream", "poll", "\"k2\"", "0", "[]", true},
     {"stack", "push", "\"k1\"", "1", NULL, false},
     {"stack", "push", "\"k1\"", "2", NULL, false},
     {"stack", "pop", "\"k1\"", NULL, "2", false},
@@ -158,9 +160,9 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
     snprintf(trial->token, sizeof trial->token, "%s", answer_of(call));
   const bool supported = call->answer->code != ANSWER_UNSUPPORTED,
              right = is_right(call, node, question) || !supported;
-  const bool shows_value = question->expected || strcmp(question->function, "append") == 0 ||
-                           (strcmp(question->function, "acquire") == 0 && trial->token[0]) ||
-                           call->outcome != OUTCOME_OK;
+  const bool shows_value =
+      question->expected || family_of(model_traits(text_of(question->model)))->has_offsets ||
+      (strcmp(question->function, "acquire") == 0 && trial->token[0]) || call->outcome != OUTCOME_OK;
   printf("%-6s n%d  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", call->node, question->function,
          question->key ?: "", question->key && question->value ? " " : "",
          question->value ? question->value : "", trial_outcomes[call->outcome],
@@ -277,24 +279,60 @@ void try_transactions(struct trial *trial) {
   require_write(trial);
 }
 
-/* Appends twice, and polls before, between and after the two offsets. */
+/* Returns the offset after the entry that the call has made, or at most 0 if it has made none. */
+static int64_t try_change(struct trial *trial, const char *function, const char *value) {
+  const char *model = trial->settings.system->model;
+  if (!try_at_nodes(trial, &(struct smoke_request){model, function, "\"k1\"", value}, false))
+    return 0;
+  const struct operation *call = &trial->history->operations[trial->history->count - 1];
+  const int64_t end =
+      call->outcome == OUTCOME_OK ? log_end_of(text_of(function), operation_output(call)) : -1;
+  if (end == 0) {
+    printf("WRONG  the key existed, so its delete must return the offset of the change\n");
+    trial->wrong++;
+  }
+  return end;
+}
+
+static void try_poll(struct trial *trial, int64_t from, const char *expected, bool is_first) {
+  char offset[24];
+  snprintf(offset, sizeof offset, "%" PRId64, from);
+  try_at_nodes(
+      trial, &(struct smoke_request){trial->settings.system->model, "poll", "\"k1\"", offset, expected, true},
+      is_first);
+}
+
+/* A server may drop fewer entries than a trim allows, so only the rest is certain. */
+static void try_trim(struct trial *trial, int64_t first, const char *rest) {
+  char offset[24];
+  snprintf(offset, sizeof offset, "%" PRId64, first);
+  if (try_at_nodes(trial, &(struct smoke_request){trial->settings.system->model, "trim", "\"k1\"", offset},
+                   false))
+    try_poll(trial, first, rest, false);
+}
+
+/* Makes two entries, and polls before, between and after their offsets. In a change stream, the second is a
+ * delete. */
 static void try_offsets(struct trial *trial) {
-  int64_t ends[2];
-  char from[24], expected[80];
-  for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
-    try_at_nodes(trial, &(struct smoke_request){"log", "append", "\"k1\"", i == 0 ? "7" : "8"}, false);
-    ends[i] = log_end_of(text_of("append"),
-                         operation_output(&trial->history->operations[trial->history->count - 1]));
-  }
-  const struct smoke_request poll = {"log", "poll", "\"k1\"", from, expected, true};
-  for (size_t first = 0; first <= ARRAY_SIZE(ends) && ends[0] > 0 && ends[1] > 0; first++) {
-    snprintf(from, sizeof from, "%" PRId64, first > 0 ? ends[first - 1] : 0);
-    if (first == 0)
-      snprintf(expected, sizeof expected, "[[%" PRId64 ",7],[%" PRId64 ",8]]", ends[0] - 1, ends[1] - 1);
-    else
-      snprintf(expected, sizeof expected, first == 1 ? "[[%" PRId64 ",8]]" : "[]", ends[1] - 1);
-    try_at_nodes(trial, &poll, first == 0); /* A replica may lag for the whole start-up. */
-  }
+  const struct system_description *system = trial->settings.system;
+  const bool is_stream = model_traits(text_of(system->model))->has_subscriptions;
+  const int64_t first_end = try_change(trial, is_stream ? "put" : "append", "7"),
+                delete_end = is_stream ? try_change(trial, "delete", NULL) : 0,
+                second_end =
+                    delete_end > 0 ? delete_end : try_change(trial, is_stream ? "put" : "append", "8");
+  char both[96], second[48];
+  if (first_end <= 0 || second_end <= 0)
+    return;
+  snprintf(second, sizeof second, "[[%" PRId64 ",%s]]", second_end - 1, delete_end > 0 ? "null" : "8");
+  snprintf(both, sizeof both, "[[%" PRId64 ",7],%s", first_end - 1, second + 1);
+  /* A log that keeps one entry has trimmed the first. A replica may lag for the whole start-up. */
+  const bool has_both = system->retention.kept != 1;
+  if (has_both)
+    try_poll(trial, 0, both, true);
+  try_poll(trial, has_both ? first_end : second_end - 1, second, !has_both);
+  try_poll(trial, second_end, "[]", false);
+  if (system->retention.is_requested)
+    try_trim(trial, second_end - 1, second);
 }
 
 void try_logs(struct trial *trial) {

@@ -160,6 +160,7 @@ void count_non_idempotent(struct census *census) {
                                                       [MODEL_STACK] = " push ",
                                                       [MODEL_COUNTER] = " add ",
                                                       [MODEL_LOG] = " append ",
+                                                      [MODEL_CHANGE_STREAM] = " put ",
                                                       [MODEL_VERSIONED_KEY_VALUE] = " put ",
                                                       [MODEL_LIST_APPEND] = " txn:append-only txn:mixed "};
   const char *own = shapes[model_named(text_of(census->settings->cluster.system->model))];

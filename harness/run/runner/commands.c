@@ -163,6 +163,9 @@ void command_of_follower(struct words *words, const struct runner_plan *plan) {
   }
   if (model_traits(text_of(system->model))->kind == OBJECT_BANK)
     words_add(words, "--initial=%" PRId64, system->bank_total);
+  const struct retention_name retention = retention_name(system->retention);
+  if (retention.text[0] != '\0')
+    words_add(words, "--retention=%s", retention.text);
   for (int64_t i = 0; i < plan->settings->client_processes; i++)
     words_add(words, "%s/parts/client-%" PRId64 ".jsonl", plan->run, i);
 }

@@ -130,7 +130,7 @@ static void run_client(const char *system, const char *line, char *answer, size_
     dup2(in[0], STDIN_FILENO);
     dup2(out[1], STDOUT_FILENO);
     close(in[1]);
-    _exit(builtin_client_run(system, false, &error));
+    _exit(builtin_client_run(system, BUILTIN_PLAIN, &error));
   }
   close(in[0]);
   close(out[1]);
