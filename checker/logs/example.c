@@ -29,6 +29,7 @@ static const struct {
 
 struct example {
   struct log_index *index;
+  enum log_flaw flaw;
   const struct log_finding *finding;
   bool *keep; /* By operation */
 };
@@ -60,10 +61,14 @@ static void keep_source(struct example *example, int64_t offset, struct text val
 
 /* Appends what remains of the list at which the reader stands. Returns false, and appends nothing, if no
  * entry remains. */
-static bool keep_list(struct example *example, struct log_reader *reader, struct bytes *json) {
+static bool keep_list(struct example *example, uint32_t poll, struct log_reader *reader, struct bytes *json) {
   const struct log_finding *finding = example->finding;
   const bool is_own = log_number(example->index, reader->key) == finding->log;
-  if (is_own && reader->is_trimmed) {
+  /* Any other answer "trimmed" could move a consumer that the example shows without its earlier polls. */
+  const struct log_observation *needed = example->flaw == LOG_DROPPED ? &finding->blamed
+                                         : example->flaw == LOG_BACK  ? &finding->other
+                                                                      : &finding->anchor;
+  if (is_own && reader->is_trimmed && poll == needed->operation) {
     bytes_append_format(json, "{\"trimmed\":%" PRId64 "}", reader->first);
     return true;
   }
@@ -95,7 +100,7 @@ static struct bytes keep_part(struct example *example, uint32_t operation) {
     return json;
   struct log_reader reader = log_reader_make(&call);
   while (log_next_key(&reader))
-    if (keep_list(example, &reader, call.is_step ? &list : &json) && call.is_step) {
+    if (keep_list(example, operation, &reader, call.is_step ? &list : &json) && call.is_step) {
       bytes_append_format(&json, "%s[\"poll\",{%.*s:%.*s}]", json.size > 0 ? "," : "[", (int)reader.key.size,
                           reader.key.data, (int)list.size, (const char *)list.data);
       bytes_clear(&list);
@@ -170,7 +175,8 @@ static void explain_trim(const struct example *example, struct bytes *text) {
     bytes_append_format(text, "\nIf the keys are stored in one log, add the word shared to the retention.");
 }
 
-static char *explanation_of(const struct example *example, enum log_flaw flaw, bool is_cut) {
+static char *explanation_of(const struct example *example, bool is_cut) {
+  const enum log_flaw flaw = example->flaw;
   const struct log_finding *finding = example->finding;
   const struct log_observation *blamed = &finding->blamed, *other = &finding->other;
   const struct operation_label one = label_of(example, blamed->operation),
@@ -225,7 +231,7 @@ static bool changes_log(const struct operation *operation) {
 
 void log_explain(struct log_index *index, enum log_flaw flaw, struct check_result *result) {
   const struct history *history = index->history;
-  struct example example = {index, &index->findings[flaw], xcalloc(history->count, sizeof(bool))};
+  struct example example = {index, flaw, &index->findings[flaw], xcalloc(history->count, sizeof(bool))};
   const uint32_t operations[] = {example.finding->blamed.operation, example.finding->other.operation,
                                  example.finding->anchor.operation};
   struct bytes parts[ARRAY_SIZE(operations)] = {0};
@@ -251,6 +257,6 @@ void log_explain(struct log_index *index, enum log_flaw flaw, struct check_resul
   result->roles[position_of(&example, operations[0])] = REASON_CONTRADICTED;
   result->anomaly = anomaly_name(names[flaw].anomaly);
   result->phenomenon = names[flaw].phenomenon;
-  result->explanation = explanation_of(&example, flaw, is_cut);
+  result->explanation = explanation_of(&example, is_cut);
   free(example.keep);
 }

@@ -25,6 +25,8 @@
 /* The offsets of each log that a working set has in `lengths`. */
 enum known_offset {
   LAST_ACKNOWLEDGED,
+  LAST_DELETED,
+  FRESH_TRIM,      /* That of a successful trim at which no poll has begun yet, or 0 */
   FIRST_REMAINING, /* According to the trims and the polls; 0 before the first trim */
   MARKED,          /* That of some recent change */
   KNOWN_OFFSETS
@@ -55,6 +57,16 @@ static uint64_t draw_start(const struct draw *draw) {
   return first > 0 && random_chance(draw->random, 0.5) ? first : 0;
 }
 
+/* The entry at the edge of a trim is the easiest to lose, so some poll begins there before the next trim. */
+static bool take_fresh_trim(const struct draw *draw, uint64_t *from) {
+  uint64_t *fresh = known(draw->set, FRESH_TRIM, draw->note->object);
+  if (*fresh == 0)
+    return false;
+  *from = *fresh;
+  *fresh = 0;
+  return true;
+}
+
 static void draw_of_log(struct draw *draw) {
   const uint64_t *next = draw_without_offset(draw);
   if (!next)
@@ -62,7 +74,7 @@ static void draw_of_log(struct draw *draw) {
   uint64_t from = *next;
   if (random_chance(draw->random, SHARE_AT_START))
     from = draw_start(draw);
-  else if (random_chance(draw->random, SHARE_AT_END))
+  else if (!take_fresh_trim(draw, &from) && random_chance(draw->random, SHARE_AT_END))
     from = *known(draw->set, LAST_ACKNOWLEDGED, draw->note->object);
   logs_begin_poll(draw->arguments, (int64_t)from, draw->text);
 }
@@ -83,19 +95,23 @@ static void draw_of_stream(struct draw *draw) {
     *known(draw->set, MARKED, object) = *known(draw->set, LAST_ACKNOWLEDGED, object);
   if (!next)
     return;
-  if (draw->client % RESUBSCRIBER_EVERY == 1 && random_chance(draw->random, SHARE_RESUBSCRIBING))
+  if (draw->client % RESUBSCRIBER_EVERY == 1 && !take_fresh_trim(draw, next) &&
+      random_chance(draw->random, SHARE_RESUBSCRIBING))
     *next = draw_new_position(draw);
   logs_begin_poll(draw->arguments, (int64_t)*next, draw->text);
 }
 
-/* The offset never exceeds an acknowledged one, because servers refuse to trim the future. */
+/* Trims up to the last entry, the last delete or any offset. None exceeds an acknowledged one, because
+ * servers refuse to trim the future. */
 bool logs_replace_by_trim(struct draw *draw) {
   const int object = draw->note->object;
   const uint64_t last = *known(draw->set, LAST_ACKNOWLEDGED, object);
   uint64_t *first = known(draw->set, FIRST_REMAINING, object);
   if (last <= *first)
     return false;
-  *first = random_chance(draw->random, 0.5) ? last : *first + 1 + random_below(draw->random, last - *first);
+  const uint64_t edges[] = {last, *known(draw->set, LAST_DELETED, object), 0},
+                 edge = edges[random_below(draw->random, ARRAY_SIZE(edges))];
+  *first = edge > *first ? edge : *first + 1 + random_below(draw->random, last - *first);
   draw_on(draw, object, "trim");
   logs_begin_poll(draw->arguments, (int64_t)*first, draw->text);
   return true;
@@ -104,12 +120,16 @@ bool logs_replace_by_trim(struct draw *draw) {
 static void learn_offsets(struct working_set *set, const struct note *note, const struct arguments *arguments,
                           enum outcome outcome, const struct answer *answer) {
   const int64_t result = outcome == OUTCOME_OK ? log_end_of(arguments->function, answer->value) : 0;
+  if (outcome == OUTCOME_OK && text_equal(arguments->function, text_of("trim")))
+    *known(set, FRESH_TRIM, note->object) = objects_last_number(arguments->value);
   if (result <= 0)
     return;
   const uint64_t end = (uint64_t)result;
   uint64_t *next = &set->versions[note->other], *first = known(set, FIRST_REMAINING, note->object);
   if (workload_is_write(arguments)) {
     *known(set, LAST_ACKNOWLEDGED, note->object) = end - 1;
+    if (!arguments->value.data)
+      *known(set, LAST_DELETED, note->object) = end - 1;
     return;
   }
   if (objects_last_number(arguments->value) <= *next && *next < end)

@@ -302,11 +302,14 @@ static void try_poll(struct trial *trial, int64_t from, const char *expected, bo
       is_first);
 }
 
-/* A server may drop fewer entries than a trim allows, so only the rest is certain. */
-static void try_trim(struct trial *trial, int64_t first, const char *rest) {
-  char offset[24];
+/* Trims up to a new entry. A server may drop less than a trim allows, so only that entry is certain. */
+static void try_trim(struct trial *trial, const char *write) {
+  const int64_t first = try_change(trial, write, "9") - 1;
+  char offset[24], rest[48];
   snprintf(offset, sizeof offset, "%" PRId64, first);
-  if (try_at_nodes(trial, &(struct smoke_request){trial->settings.system->model, "trim", "\"k1\"", offset},
+  snprintf(rest, sizeof rest, "[[%s,9]]", offset);
+  if (first >= 0 &&
+      try_at_nodes(trial, &(struct smoke_request){trial->settings.system->model, "trim", "\"k1\"", offset},
                    false))
     try_poll(trial, first, rest, false);
 }
@@ -316,10 +319,10 @@ static void try_trim(struct trial *trial, int64_t first, const char *rest) {
 static void try_offsets(struct trial *trial) {
   const struct system_description *system = trial->settings.system;
   const bool is_stream = model_traits(text_of(system->model))->has_subscriptions;
-  const int64_t first_end = try_change(trial, is_stream ? "put" : "append", "7"),
+  const char *write = is_stream ? "put" : "append";
+  const int64_t first_end = try_change(trial, write, "7"),
                 delete_end = is_stream ? try_change(trial, "delete", NULL) : 0,
-                second_end =
-                    delete_end > 0 ? delete_end : try_change(trial, is_stream ? "put" : "append", "8");
+                second_end = delete_end > 0 ? delete_end : try_change(trial, write, "8");
   char both[96], second[48];
   if (first_end <= 0 || second_end <= 0)
     return;
@@ -332,7 +335,7 @@ static void try_offsets(struct trial *trial) {
   try_poll(trial, has_both ? first_end : second_end - 1, second, !has_both);
   try_poll(trial, second_end, "[]", false);
   if (system->retention.is_requested)
-    try_trim(trial, second_end - 1, second);
+    try_trim(trial, write);
 }
 
 void try_logs(struct trial *trial) {
