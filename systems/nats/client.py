@@ -12,8 +12,10 @@ from typing import Any
 STREAM = "ASSAY"
 IS_LOG = os.environ.get("ASSAY_WORKLOAD") == "log"
 POLL_ENTRIES = 10
+LOG_MESSAGES = 10000  # as in the key retention of the description
 DIGEST_BATCH = 5000
 WRITES = ("write", "append")
+CHANGES = (*WRITES, "trim")
 NO_MESSAGE = 10037
 NO_STREAM = 10059
 NO_RESPONDERS = {"description": "no responders"}  # The server found no subscriber, and delivered nothing.
@@ -90,7 +92,7 @@ def create_stream(connection: Connection) -> Any:
         "storage": "file",
         "discard": "old",
         "max_consumers": -1,
-        "max_msgs": -1,
+        "max_msgs": LOG_MESSAGES if IS_LOG else -1,
         "max_bytes": -1,
         "max_age": 0,
     }
@@ -122,8 +124,10 @@ def read(connection: Connection, key: str) -> dict[str, Any]:
     return refuse_read(connection, error)
 
 
-def poll(connection: Connection, key: str, offset: int) -> dict[str, Any]:
+def poll(connection: Connection, key: str, start: int) -> dict[str, Any]:
+    """NATS passes over removed messages without a word, so this asks for the stream's first one afterwards."""
     entries: list[list[int]] = []
+    offset = start
     while len(entries) < POLL_ENTRIES:
         query = {"seq": max(offset, 1), "next_by_subj": f"assay.{key}"}
         response = connection.request(f"$JS.API.STREAM.MSG.GET.{STREAM}", json.dumps(query))
@@ -134,7 +138,18 @@ def poll(connection: Connection, key: str, offset: int) -> dict[str, Any]:
             return refuse_read(connection, error)
         entries.append([response["message"]["seq"], int(base64.b64decode(response["message"]["data"]))])
         offset = entries[-1][0] + 1
-    return {"type": "ok", "value": entries}
+    info = connection.request(f"$JS.API.STREAM.INFO.{STREAM}", "")
+    if "error" in info:
+        return refuse_read(connection, info["error"])
+    first = info["state"]["first_seq"]
+    return {"type": "ok", "value": {"trimmed": first} if first > max(start, 1) else entries}
+
+
+def trim(connection: Connection, first: int) -> dict[str, Any]:
+    if first <= 1:  # Nothing precedes it, and some versions take it for a purge of everything.
+        return {"type": "ok"}
+    error = connection.request(f"$JS.API.STREAM.PURGE.{STREAM}", json.dumps({"seq": first})).get("error")
+    return {"type": "ok"} if error is None else {"type": "info", "error": error.get("description", str(error))}
 
 
 def is_local(info: dict[str, Any]) -> bool:
@@ -198,6 +213,8 @@ def perform(connection: Connection, operation: dict[str, Any]) -> dict[str, Any]
         return read(connection, operation["key"])
     if operation["f"] == "poll":
         return poll(connection, operation["key"], operation["value"])
+    if operation["f"] == "trim":
+        return trim(connection, operation["value"])
     return {"type": "unsupported"}
 
 
@@ -212,7 +229,7 @@ def serve() -> None:
             sent = True
             outcome = perform(connection, operation)
         except OSError as error:
-            outcome = {"type": "info" if sent and operation["f"] in WRITES else "fail", "error": str(error)}
+            outcome = {"type": "info" if sent and operation["f"] in CHANGES else "fail", "error": str(error)}
             if connection:
                 connection.close()
             connection = None
