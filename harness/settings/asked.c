@@ -17,6 +17,11 @@ bool asked_is_ruled_out(const struct settings *settings, const struct fault *fau
     if (CAPABILITY_BIT(i) & CAPABILITIES_OF_MEMBERS)
       facts.lacks[i] =
           cluster->journal.is_shared ? SHARED_HAS_NO_MEMBERS : system_lacks_members(system, facts.nodes, i);
+  /* A single node has no other links, so its default faults must not demand these of every provider. */
+  if (cluster->nodes == 1 && cluster->provider != PROVIDER_NETNS)
+    facts.lacks[CAN_SHAPE_CLIENTS] = "only the netns provider can shape the links of clients";
+  if (system->has_mounts)
+    facts.lacks[CAN_SHAPE_CLIENTS] = MOUNTS_HAVE_NO_CLIENT_LINKS;
   if (!system->can_transfer)
     facts.lacks[CAN_TRANSFER] = "the description lacks `questions transfer`";
   if (!system->traits.reports_snapshots)

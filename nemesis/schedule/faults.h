@@ -42,6 +42,7 @@ enum capability {
 #define CAPABILITIES_OF_MEMBERS                                                                              \
   (CAPABILITY_BIT(CAN_TRANSFER) | CAPABILITY_BIT(CAN_MEMBERS) | CAPABILITY_BIT(CAN_SPARE) |                  \
    CAPABILITY_BIT(CAN_DEMOTE))
+#define MOUNTS_HAVE_NO_CLIENT_LINKS "the clients of a mount have no links of their own"
 #define SHARED_HAS_NO_MEMBERS "a shared journal has no members to change: use --journal raft"
 
 /* The state of a node, as last polled by the cluster's owner. */

@@ -39,6 +39,9 @@ static const struct row {
      LINK("'delay_ms': 6, 'jitter_ms': 5, 'loss_percent': 4, 'duplicate_percent': 3, "
           "'reorder_percent': 2, 'corrupt_percent': 1"),
      "shape 2>3; delay 6; jitter 5; loss 0.04; duplicate 0.03; reorder 0.02; corrupt 0.01; "},
+    {"link-clients-delay", N2("'delay_ms': 900"), "shape 2>2; delay 900; "},
+    {"link-clients-rate", N2("'rate_kb_per_s': 2.5"), "shape 2>2; bytes/s 2500; "},
+    {"link-clients-cut", N2(""), "shape 2>2; loss 1; "},
     {"kill-rolling", "'numbers': {'first_node': 3}", "kill n3; 400 ms: start n3; 800 ms: kill n1; ", 900},
     {"kill-rolling", N2(""), "kill n2; 400 ms: start n2; ", 900},
     {"clock-jump-forward", N2("'offset_ms': 70"), "clock n2 +70 ms rate 1; "},

@@ -15,6 +15,7 @@
 /* Number of datagrams during the fault. Fewer are enough before and after it. */
 #define COUNT 1500
 #define PLAIN_COUNT 500
+#define CLIENTS_COUNT 200
 #define FROM 1
 #define TO 2
 #define BYSTANDER 3
@@ -282,6 +283,61 @@ static void measure_mess(struct testbed *testbed, enum table_phase phase, struct
   row_found(row, phase, holds, "%.1f ms, %.0f %%, %.0f %%", late, gone, doubled);
 }
 
+/* ---- The links of clients ---- */
+
+/* Sends from the clients to a node, or back. */
+static struct link_probe_result send_with_clients(const struct testbed *testbed, size_t node, bool is_back,
+                                                  int64_t every_ns) {
+  struct error error = {0};
+  const int home = network_open_own(&error);
+  CHECK(home >= 0, "%s", error.message);
+  struct link_probe probe = probe_between(testbed, node, node);
+  *(is_back ? &probe.to : &probe.from) = home;
+  probe.to_host = is_back ? CLIENTS_HOST : probe.to_host;
+  probe.count = CLIENTS_COUNT;
+  probe.every_ns = every_ns;
+  const struct link_probe_result found = link_probe_run(&probe);
+  close(home);
+  return found;
+}
+
+/* Returns true if the target still reaches another node, and the clients do too. */
+static bool spares_nodes(const struct testbed *testbed) {
+  const struct link_probe_result between = send_over(testbed, AFTER),
+                                 other = send_with_clients(testbed, TO, false, NS_PER_MS);
+  return is_plain(&between, PLAIN_COUNT) && is_plain(&other, CLIENTS_COUNT);
+}
+
+static void measure_clients_delay(struct testbed *testbed, enum table_phase phase, struct table_row *row) {
+  const double there = MS(send_with_clients(testbed, FROM, false, NS_PER_MS).delay_p50_ns),
+               back = MS(send_with_clients(testbed, FROM, true, NS_PER_MS).delay_p50_ns),
+               wanted = phase == DURING ? testbed_number(testbed, "delay_ms") : 0;
+  if (phase == DURING)
+    row_expect(row, "%.0f ms each way", wanted);
+  row_found(row, phase, is_near_ms(there, wanted) && is_near_ms(back, wanted) && spares_nodes(testbed),
+            "%.1f, %.1f ms", there, back);
+}
+
+static void measure_clients_rate(struct testbed *testbed, enum table_phase phase, struct table_row *row) {
+  const double rate = send_with_clients(testbed, FROM, true, 0).bytes_per_s / 1000,
+               wanted = phase == DURING ? testbed_number(testbed, "rate_kb_per_s") : 0;
+  if (phase == DURING)
+    row_expect(row, "%.0f kB/s", wanted);
+  row_found(row, phase, phase == DURING ? is_rate(rate, wanted) && spares_nodes(testbed) : rate > UNLIMITED,
+            "%.0f kB/s", rate);
+}
+
+static void measure_clients_cut(struct testbed *testbed, enum table_phase phase, struct table_row *row) {
+  const size_t there = send_with_clients(testbed, FROM, false, NS_PER_MS).distinct,
+               back = send_with_clients(testbed, FROM, true, NS_PER_MS).distinct,
+               wanted = phase == DURING ? 0 : CLIENTS_COUNT;
+  if (phase == DURING)
+    row_expect(row, "none arrives");
+  row_found(row, phase, there == wanted && back == wanted && spares_nodes(testbed), "%zu, %zu", there, back);
+}
+
+#define AT_CLIENTS(numbers) "\"targets\": [\"n2\"], \"numbers\": {" numbers "}"
+#define WITH_CLIENTS "datagrams between n2 and the clients"
 #define DATAGRAMS "1500 datagrams n2 to n3"
 #define FLOOD "a flood of datagrams n2 to n3"
 
@@ -299,5 +355,8 @@ static const struct proof proofs[] = {
      OVERRIDES("\"delay_ms\": 40, \"jitter_ms\": 10, \"loss_percent\": 10, \"duplicate_percent\": 20, "
                "\"reorder_percent\": 20, \"corrupt_percent\": 5"),
      measure_mess, 0},
+    {"link-clients-delay", WITH_CLIENTS, AT_CLIENTS("\"delay_ms\": 120"), measure_clients_delay, 0},
+    {"link-clients-rate", WITH_CLIENTS, AT_CLIENTS("\"rate_kb_per_s\": 200"), measure_clients_rate, 0},
+    {"link-clients-cut", WITH_CLIENTS, AT_CLIENTS(""), measure_clients_cut, 0},
 };
 const struct proof_table link_proofs = {proofs, ARRAY_SIZE(proofs)};
