@@ -129,13 +129,23 @@ struct words rotation_shape_names(const struct settings *settings) {
   return names;
 }
 
-void rotation_choose(const struct rotation *rotation, size_t episode, struct settings *settings) {
+static bool subscribes(const struct rotated *workload) {
+  return model_traits(text_of(workload->name))->has_subscriptions;
+}
+
+/* Returns a negative number if `a` should come before `b`. */
+static int compare_turns(const struct rotated *a, const struct rotated *b, size_t episode, bool lasts_long) {
+  const int in_episode = COMPARE(a->runs_in_episode[episode], b->runs_in_episode[episode]),
+            by_kind = lasts_long ? COMPARE(subscribes(b), subscribes(a)) : 0;
+  return in_episode ?: by_kind ?: COMPARE(a->runs, b->runs);
+}
+
+void rotation_choose(const struct rotation *rotation, size_t episode, bool lasts_long, struct settings *settings) {
   assert(episode < STRATEGY_EPISODES);
   const struct rotated *best = NULL;
   for (size_t i = 0; i < rotation->count; i++) {
     const struct rotated *at = &rotation->workloads[(rotation->first + i) % rotation->count];
-    if (!at->is_dropped && (!best || (COMPARE(at->runs_in_episode[episode], best->runs_in_episode[episode])
-                                          ?: COMPARE(at->runs, best->runs)) < 0))
+    if (!at->is_dropped && (!best || compare_turns(at, best, episode, lasts_long) < 0))
       best = at;
   }
   if (best)

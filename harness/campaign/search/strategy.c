@@ -537,7 +537,7 @@ bool strategy_draw(const struct strategy *strategy, int64_t seed, int64_t left_n
       strategy->has_power_finding ||
       (run->has_crash_points &&
        pool_select(&strategy->pool, "disk-power-loss-one,disk-power-loss-all", pool_is_usable).count > 0);
-  rotation_choose(&strategy->rotation, run->episode, settings);
+  rotation_choose(&strategy->rotation, run->episode, episodes[run->episode].rounds == LONG_ROUND, settings);
   /* What rounds do to a node shows only in the entries from before them. */
   rotation_alternate_trims(&strategy->rotation, run->episode, episodes[run->episode].rounds != NO_ROUNDS,
                            settings);
@@ -597,7 +597,7 @@ struct settings strategy_trial(const struct strategy *strategy, enum variation v
   struct settings settings = settings_with_only(strategy->settings, NULL);
   const bool applies = variation_apply(variation, &settings);
   assert(applies);
-  rotation_choose(&strategy->rotation, 0, &settings);
+  rotation_choose(&strategy->rotation, 0, false, &settings);
   settings.seed = seed;
   settings.time_ns = load_between(0, strategy_scaled_ns(strategy, TRIAL_MS), strategy->time_ns);
   settings.floor /= 10;
