@@ -140,7 +140,8 @@ static int compare_turns(const struct rotated *a, const struct rotated *b, size_
   return in_episode ?: by_kind ?: COMPARE(a->runs, b->runs);
 }
 
-void rotation_choose(const struct rotation *rotation, size_t episode, bool lasts_long, struct settings *settings) {
+void rotation_choose(const struct rotation *rotation, size_t episode, bool lasts_long,
+                     struct settings *settings) {
   assert(episode < STRATEGY_EPISODES);
   const struct rotated *best = NULL;
   for (size_t i = 0; i < rotation->count; i++) {

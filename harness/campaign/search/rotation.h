@@ -39,7 +39,8 @@ bool rotation_has_tried_all(const struct rotation *rotation);
 void rotation_apply(const struct rotation *rotation, size_t index, struct settings *settings);
 /* Applies the workload that this episode has had least often. If its faults last long, a change stream wins a
  * tie: that episode is rare, and only a subscription also shows what a node does with its clients' state. */
-void rotation_choose(const struct rotation *rotation, size_t episode, bool lasts_long, struct settings *settings);
+void rotation_choose(const struct rotation *rotation, size_t episode, bool lasts_long,
+                     struct settings *settings);
 /* Leaves out the trims of a log in every second run of the episode. Trims have bugs of their own, but also
  * remove the entries that a loss or a replay would show. */
 void rotation_alternate_trims(const struct rotation *rotation, size_t episode, bool begins_without,
