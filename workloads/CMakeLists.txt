@@ -1,7 +1,7 @@
 add_library(assay-workloads STATIC generator.c mixed.c register.c names.c moves.c
             blocks.c blocks_known.c batches.c process.c session.c numbers.c leases.c tokens.c cold_lock.c events.c
             objects/damage.c objects/files.c objects/lists.c objects/logs.c objects/long_lived.c objects/objects.c objects/posix.c objects/s3.c
-            forms.c shapes.c adapter.c response.c child.c availability.c final/tally.c final/cold.c final/convergence.c
+            forms.c shapes.c adapter.c response.c child.c availability.c final/tally.c final/catch_up.c final/cold.c final/convergence.c
             final/late_reads.c final/node_reads.c final/plan.c final/read_calls.c final/read_chosen.c final/read_tree.c final/final_read.c
             chosen/choices.c chosen/choosing.c chosen/keys.c)
 target_link_libraries(assay-workloads PUBLIC assay-histories assay-systems assay-master-client assay-base PkgConfig::libuv

@@ -551,6 +551,13 @@ void generator_sometimes_trim(struct generator *generator, size_t client, int64_
         now_ns + random_between(draw.random, TRIM_INTERVAL_MIN_MS, TRIM_INTERVAL_MAX_MS) * NS_PER_MS;
 }
 
+/* A group that has made no call has no set, and the key "" no entries. */
+struct subscription generator_subscription(const struct generator *generator, size_t client, int object) {
+  const size_t group = client / GROUP_SIZE;
+  return group < generator->group_count ? logs_subscription(&generator->groups[group], client, object)
+                                        : (struct subscription){""};
+}
+
 void generator_freeze_last_writes(struct generator *generator) {
   if (!workload_overwrites(generator->workload))
     return;

@@ -181,6 +181,15 @@ struct arguments workload_read(const struct workload *workload, const char *top,
 /* logs.c: sets the offset at which a poll begins. It points into `text`. */
 void logs_begin_poll(struct arguments *poll, int64_t from, struct drawn_text *text);
 
+struct subscription {
+  const char *key; /* As JSON. It points into the working set. */
+  int64_t offset;  /* Where the client's next poll begins */
+};
+
+/* These return where a client stands in a stream of its working set. The second is in logs.c. */
+struct subscription generator_subscription(const struct generator *generator, size_t client, int object);
+struct subscription logs_subscription(const struct working_set *set, size_t client, int object);
+
 /* objects.c: returns the workload for the model with that name, or NULL if there is none. */
 const struct workload *workload_of_model(const char *model);
 /* For a model's workload, workload_function() returns a function's index or -1, and workload_is_exhausted()

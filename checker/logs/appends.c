@@ -42,6 +42,7 @@ static const char *take_append(struct log_index *index, uint32_t position, const
       .is_delete = is_delete};
   log->last_append = append;
   index->acknowledged += is_ok;
+  index->deletes += is_ok && is_delete;
   index->appends_without_offset += is_ok && !call->has_offset;
   if (is_ok && call->has_offset)
     log_add_entry(log, (struct log_entry){call->offset, call->value, append, NONE, .is_acknowledged = true});
@@ -53,6 +54,7 @@ static const char *take_append(struct log_index *index, uint32_t position, const
 }
 
 const char *log_take_appends(struct log_index *index, uint32_t position, struct log_call *call) {
+  index->idle_deletes += call->is_idle;
   const char *problem = call->is_idle ? NULL : take_append(index, position, call);
   while (!problem && call->has_more)
     problem = log_call_next(call) ?: take_append(index, position, call);

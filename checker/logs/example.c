@@ -153,6 +153,10 @@ static struct operation_label label_of(const struct example *example, uint32_t o
                            : operation_label(false, position_of(example, operation));
 }
 
+static bool may_trim(const struct log_index *index) {
+  return index->requested.count > 0 || retention_name(index->history->conventions.retention).text[0] != '\0';
+}
+
 static void explain_trim(const struct example *example, struct bytes *text) {
   const struct log_index *index = example->index;
   const struct log_finding *finding = example->finding;
@@ -217,8 +221,14 @@ static char *explanation_of(const struct example *example, bool is_cut) {
                         example->index->has_final_read ? "final " : "");
   else if (flaw == LOG_DROPPED)
     explain_trim(example, &text);
+  else if (flaw == LOG_DIVERGED && example->index->is_stream)
+    bytes_append_format(&text,
+                        "\nAnother poll returned that entry, so this subscription or its node has stopped.");
   else if (flaw == LOG_DIVERGED)
     bytes_append_format(&text, "\nAnother final poll returned that entry, so a replica has not caught up.");
+  if (flaw == LOG_HOLE && may_trim(example->index))
+    bytes_append_format(&text,
+                        "\nIf it was trimmed, the poll must say so and name the first offset that remains.");
   if (is_cut)
     bytes_append_format(&text, "\nThe polls are shown without their other entries.");
   return (char *)text.data;

@@ -64,7 +64,7 @@ struct log {
   struct key_table offsets; /* While polls are read: the other entries */
   struct key_table appends; /* By a hash of the value */
   struct key_table
-      ends; /* By node: its last empty span of a final poll, unless a retry failed or got further */
+      ends; /* See log_end_at(): the last empty span of a final poll, unless a retry failed or got further */
 };
 
 /* The kinds of violation. The first that a history has is the one to report. */
@@ -101,7 +101,7 @@ struct log_finding {
 
 struct log_index {
   const struct history *history;
-  bool redelivers;
+  bool redelivers, is_stream;
   struct text_table keys;
   struct history *texts; /* Owns the keys that had to be rewritten */
   struct bytes scratch;
@@ -113,8 +113,9 @@ struct log_index {
   uint32_t append_count, append_capacity;
   struct log_trims requested, reported;
   uint32_t acknowledged, appends_without_offset; /* Of the successful appends */
-  uint32_t polls, final_polls;                   /* The successful ones */
-  bool has_final_read;                           /* One was attempted */
+  uint32_t idle_deletes, deletes; /* The successful ones that changed nothing, and the others */
+  uint32_t polls, final_polls;    /* The successful ones */
+  bool has_final_read;            /* One was attempted */
   uint32_t first_doubt; /* When the first poll of a consumer began whose result is unknown, as an event */
   bool has_subscriptions, has_steps;
   uint32_t unrecorded_polls; /* They succeeded, but the file lacks their results */
@@ -123,7 +124,7 @@ struct log_index {
   struct log_finding findings[LOG_FLAWS]; /* The first of each kind */
 };
 
-/* Reads the history, and reports the flaws that need no more than that. The caller sets the first two
+/* Reads the history, and reports the flaws that need no more than that. The caller sets the first three
  * members, and calls log_index_free() in any case. Returns ERR_BAD_INPUT for an operation of the wrong form.
  */
 int log_index_fill(struct log_index *index, struct error *error);
@@ -164,9 +165,15 @@ static inline uint32_t log_completion(const struct log_index *index, uint32_t op
   return index->history->operations[operation].complete_event;
 }
 
-/* Returns the node's entry of `ends`. Operations that name no node share one. */
-static inline uint32_t *log_end_at(struct log *log, const struct operation *poll) {
-  return key_table_place(&log->ends, (uint32_t)poll->node);
+/* Returns the entry of `ends` for a poll from this offset. It is that of the node, and operations that name
+ * none share one. In a stream it is that of the subscription, because a new one may get what the old one
+ * lacks. */
+static inline uint32_t *log_end_at(const struct log_index *index, struct log *log, uint32_t poll,
+                                   int64_t from) {
+  const struct operation *operation = &index->history->operations[poll];
+  const int64_t subscription[] = {operation->process, from};
+  return key_table_place(&log->ends, index->is_stream ? checksum(subscription, sizeof subscription)
+                                                      : (uint32_t)operation->node);
 }
 
 void log_report(struct log_index *index, enum log_flaw flaw, struct log_finding finding);
@@ -195,8 +202,12 @@ const char *log_take_polls(struct log_index *index, uint32_t *failed);
  * which each append was first found. */
 void log_conclude(const struct log_index *index, const uint32_t *places, struct check_result *result);
 
+/* absent.c: returns, for each log, the first event at which an append must have begun to be provably absent,
+ * or NONE. That holds for one of unknown outcome that no poll has returned. The caller frees the array. */
+uint32_t *log_absent_after(const struct log_index *index);
+
 /* trims.c: reports each answer "trimmed" that covers an entry which had to remain. */
-void log_check_trims(struct log_index *index);
+void log_check_trims(struct log_index *index, const uint32_t *places);
 
 /* example.c: sets the names, the counterexample and the explanation for the first finding of a kind. */
 void log_explain(struct log_index *index, enum log_flaw flaw, struct check_result *result);

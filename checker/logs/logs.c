@@ -165,14 +165,17 @@ static void check_end(struct log_index *index, const struct log_span *span, int6
   struct log *log = &index->logs[span->log];
   /* Jepsen's consumers may lag until its time limit, so only one that got furthest counts. */
   if (span->is_shared ? span->from < furthest
-                      : *log_end_at(log, &index->history->operations[span->poll]) != span - index->spans)
+                      : *log_end_at(index, log, span->poll, span->from) != span - index->spans)
     return;
   for (const struct log_entry *due = log->entries + log_rank(log, span->from);
        due < log->entries + log->count; due++) {
     const struct log_observation witness = log_witness(index, due);
     if ((due->is_acknowledged || due->is_in_load) &&
         log_completion(index, witness.operation) < log_invocation(index, span->poll)) {
-      log_report(index, due->is_in_final_read ? LOG_DIVERGED : LOG_SHORT,
+      /* What a subscription has missed may have been trimmed while it waited. */
+      const bool is_elsewhere =
+          due->is_in_final_read || (index->is_stream && due->offset < log->first && due->poll != NONE);
+      log_report(index, is_elsewhere ? LOG_DIVERGED : LOG_SHORT,
                  (struct log_finding){span->log,
                                       {span->poll, span->from},
                                       witness,
@@ -242,7 +245,7 @@ static void decide(struct log_index *index, struct check_result *result) {
   }
   check_batches(index, places);
   check_spans(index);
-  log_check_trims(index);
+  log_check_trims(index, places);
   log_conclude(index, places, result);
   free(places);
   result->peak_bytes +=
@@ -262,7 +265,7 @@ int check_logs(const struct history *history, const struct check_options *option
     return error_set(error, ERR_BAD_INPUT, "%s", history->objection);
   if (consistency_check_model(history->conventions.consistency, model->name, error) != 0)
     return ERR_BAD_INPUT;
-  struct log_index index = {history, model->redelivers};
+  struct log_index index = {history, model->redelivers, model->has_subscriptions};
   int status = log_index_fill(&index, error);
   *result = (struct check_result){{CONSISTENCY_LOG}, VERDICT_VALID, "direct", .model = model->name};
   if (status == 0)

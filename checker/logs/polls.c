@@ -120,8 +120,7 @@ static bool take_entries(struct log_index *index, struct log_reader *reader, int
   struct log *log = &index->logs[span->log];
   struct log_observation previous = log_anchor(span);
   bool went_back = index->redelivers;
-  uint32_t guess = NONE,
-           *end = span->is_final ? log_end_at(log, &index->history->operations[span->poll]) : NULL;
+  uint32_t guess = NONE, *end = span->is_final ? log_end_at(index, log, span->poll, span->from) : NULL;
   while (log_next_entry(reader)) {
     const struct log_observation seen = {span->poll, reader->offset, reader->value};
     struct log_entry *entry = entry_at(index, log, reader, guess);
@@ -165,7 +164,7 @@ static bool take_trimmed(struct log_index *index, int64_t first, struct log_span
     return false;
   span->end = first;
   if (span->is_final)
-    pass_end(index, log_end_at(log, &index->history->operations[span->poll]), first);
+    pass_end(index, log_end_at(index, log, span->poll, span->from), first);
   return true;
 }
 
@@ -195,7 +194,7 @@ static bool take_list(struct indexing *work, uint32_t position, const struct log
   if (span.count > 0)
     add_span(index, span);
   else if (is_ok && span.is_final && !has_result && !call->is_step && !span.is_adrift)
-    *log_end_at(&index->logs[log], poll) = add_span(index, span);
+    *log_end_at(index, &index->logs[log], position, span.from) = add_span(index, span);
   if (is_ok && has_moved)
     *cursor = (struct cursor){span.end, number, log, consumer->is_subscribed ? NONE : position, INT64_MIN};
   else if (is_ok && call->has_offset)
@@ -211,7 +210,8 @@ static void take_poll_without_result(struct indexing *work, const struct operati
   struct log_index *index = work->index;
   if (call->has_offset) {
     const uint32_t number = log_number(index, call->key);
-    uint32_t *end = log_end_at(&index->logs[number], poll);
+    uint32_t *end =
+        log_end_at(index, &index->logs[number], (uint32_t)(poll - index->history->operations), call->offset);
     if (*end != NONE && index->spans[*end].from == call->offset)
       *end = NONE;
   } else if (poll->outcome != OUTCOME_FAIL) {

@@ -63,8 +63,7 @@ static void describe(const struct log_index *index, const struct coverage *cover
   if (coverage->trimmed > 0)
     bytes_append_format(&text, " Trimmed: %" PRIu32 ", and %" PRIu32 " of those before any poll.",
                         coverage->trimmed, coverage->trimmed_unread);
-  const bool is_stream = model_traits(text_of(result->model))->has_subscriptions;
-  if (result->verdict == VERDICT_INVALID && others == 0 && !is_stream)
+  if (result->verdict == VERDICT_INVALID && others == 0 && !index->is_stream)
     bytes_append_format(&text, " The model at-least-once-log allows such repetitions.");
   else if (result->verdict == VERDICT_VALID)
     bytes_append_format(&text, " Polls may lag.%s",
@@ -87,8 +86,9 @@ static void add_warnings(const struct log_index *index, const struct coverage *c
                  "no poll returned %" PRIu32
                  " of the acknowledged entries, so they may be lost; record a final read",
                  result->counts.unconfirmed);
-  /* A log that drops most entries unread could lose any of them. */
-  if (coverage->trimmed_unread >= MANY_TRIES && coverage->trimmed_unread > counts->elements / 2)
+  /* A log that drops nearly all entries unread could lose any of them. */
+  if (coverage->trimmed_unread >= MANY_TRIES &&
+      !is_much_of(counts->elements - coverage->trimmed_unread, counts->elements))
     warnings_add(&result->warnings, warning_gap_if(true, WARNING_UNREAD_WRITES),
                  "%" PRIu32
                  " of the acknowledged entries were trimmed before any poll returned them; keep more",
@@ -104,6 +104,14 @@ static void add_warnings(const struct log_index *index, const struct coverage *c
     warnings_add(&result->warnings, WARNING_UNCHECKED_RESULTS,
                  "%" PRIu32 " of the acknowledged appends returned no offset, so a poll could skip them",
                  index->appends_without_offset);
+  if (index->idle_deletes >= MANY_TRIES && index->deletes == 0)
+    warnings_add(&result->warnings, warning_gap_if(true, WARNING_UNREAD_WRITES),
+                 "all %" PRIu32
+                 " deletes returned null, so no poll had to show one; return the offset of each change",
+                 index->idle_deletes);
+  if (index->redelivers && index->history->conventions.retention.kept > 0 && coverage->trimmed > 0)
+    warnings_add(&result->warnings, WARNING_PARTIAL_CHECK,
+                 "copies take up places in a log, so the number of entries that it keeps was not checked");
   if (index->unrecorded_polls > 0)
     warnings_add(&result->warnings, warning_gap_if(false, WARNING_UNREAD_WRITES),
                  "the file lacks the results of %" PRIu32

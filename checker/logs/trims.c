@@ -23,8 +23,9 @@ struct request {
 struct trimming {
   struct log_index *index;
   struct retention retention;
-  struct request *requests;          /* Sorted */
-  struct scoped_events begun, ended; /* Of the appends that did not fail, and of those that succeeded */
+  struct request *requests; /* Sorted */
+  struct scoped_events begun,
+      ended; /* Of the appends that may have had an effect, and of those that succeeded */
 };
 
 static scoped_event event_in(const struct trimming *work, uint32_t log, uint32_t event) {
@@ -66,18 +67,23 @@ static struct log_trim request_before(const struct trimming *work, scoped_event 
 
 /* ---- The number of entries that a log keeps ---- */
 
-static void sort_appends(struct trimming *work) {
+static void sort_appends(struct trimming *work, const uint32_t *places) {
   const struct log_index *index = work->index;
   struct scoped_events *begun = &work->begun, *ended = &work->ended;
+  uint32_t *absent_after = log_absent_after(index);
   begun->all = xcalloc(index->append_count + (size_t)1, sizeof *begun->all);
   ended->all = xcalloc(index->append_count + (size_t)1, sizeof *ended->all);
   for (uint32_t i = 0; i < index->append_count; i++) {
     const struct operation *append = log_append_operation(index, i);
-    if (append->outcome != OUTCOME_FAIL)
+    /* An outage leaves many unknown outcomes, just when a restart may drop too much. */
+    const bool is_absent = append->outcome == OUTCOME_INFO && places[i] == NONE &&
+                           append->invoke_event >= absent_after[index->appends[i].log];
+    if (append->outcome != OUTCOME_FAIL && !is_absent)
       begun->all[begun->count++] = event_in(work, index->appends[i].log, append->invoke_event);
     if (append->outcome == OUTCOME_OK)
       ended->all[ended->count++] = event_in(work, index->appends[i].log, append->complete_event);
   }
+  free(absent_after);
   qsort(begun->all, begun->count, sizeof *begun->all, compare_events);
   qsort(ended->all, ended->count, sizeof *ended->all, compare_events);
 }
@@ -124,13 +130,13 @@ static void check_answer(const struct trimming *work, const struct log_trim *ans
                                     {request.operation, request.first}});
 }
 
-void log_check_trims(struct log_index *index) {
+void log_check_trims(struct log_index *index, const uint32_t *places) {
   struct trimming work = {index, index->history->conventions.retention};
   if (index->reported.count == 0)
     return;
   sort_requests(&work);
   if (work.retention.kept > 0)
-    sort_appends(&work);
+    sort_appends(&work, places);
   for (uint32_t i = 0; i < index->reported.count; i++)
     check_answer(&work, &index->reported.all[i]);
   free(work.requests);

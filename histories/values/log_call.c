@@ -7,7 +7,7 @@
   "each operation, or use Jepsen's own checker"
 #define UNKNOWN_OFFSET (-1) /* As Kafka reports it */
 #define SEND_FORM                                                                                            \
-  "a send must be [[\"send\", key, entry], …], and return [[\"send\", key, [offset, entry]], …]"
+  "a send must be [[\"send\", key, entry], …], and return [[\"send\", key, [offset, entry]], …] with the same keys and entries, in the same order"
 #define POLL_FORM "a poll must be [[\"poll\"], …], and return [[\"poll\", {key: [[offset, entry], …]}], …]"
 
 static enum log_function function_of(struct text name) {
@@ -204,7 +204,9 @@ static const char *read_plain(struct text input, struct text output, struct log_
                : "the argument of a poll must be the integer offset at which it begins, or null";
   case LOG_TRIM:
     call->has_offset = read_offset(input, &call->offset);
-    return call->has_offset ? NULL : "the argument of a trim must be the first offset that has to remain";
+    return call->has_offset
+               ? NULL
+               : "the argument of a trim must be the first offset that has to remain, as in \"key\": \"k\", \"value\": 4";
   case LOG_ASSIGN:
   case LOG_SUBSCRIBE:
     call->value = input;

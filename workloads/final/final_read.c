@@ -11,14 +11,16 @@
  * One more round then records where it ends.
  *
  * If replicas may lag for an unknown time, trial rounds come first (convergence.h). Their reads are not
- * final.
+ * final. In a change stream, the load's subscriptions first catch up (catch_up.h).
  */
 #include "workloads/final/final_read.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "workloads/chosen/choosing.h"
+#include "workloads/final/catch_up.h"
 #include "workloads/final/convergence.h"
 #include "workloads/final/plan.h"
 
@@ -32,6 +34,7 @@
 #define BEHIND_TIMEOUTS 15 /* Replaces STALL_TIMEOUTS while a log is behind. */
 #define STALL_MIN_NS (5 * NS_PER_S)
 #define TRIAL_PAUSE_MS 500
+#define CATCH_UP_PAUSE_MS 200
 
 /* The last result for one item at one node. */
 enum item_state {
@@ -72,6 +75,7 @@ struct final_read {
   struct node_progress *nodes;
   struct reader_state *readers; /* Indexed by session. */
   size_t reader_count;
+  struct catch_up *catch_up; /* NULL once its rounds are over */
   struct convergence *trial; /* NULL once the trial rounds are over */
   bool has_waited;           /* A trial round has found a difference. */
   bool is_held;              /* It waits for final_read_resume(). */
@@ -209,7 +213,9 @@ static void begin_round(uv_timer_t *timer) {
     read->nodes[i].left = read->item_count;
     read->nodes[i].misses = 0;
   }
-  for (size_t i = 0; i < process->session_count && !process->stopping; i++)
+  if (read->catch_up)
+    catch_up_begin_round(read->catch_up);
+  for (size_t i = 0; i < process->session_count && !process->stopping && !read->catch_up; i++)
     if (takes_part(process, i))
       take_next_item(read, &process->sessions[i]);
   if (process->busy == 0 && !process->stopping)
@@ -242,8 +248,22 @@ static void end_trial_round(struct final_read *read) {
   uv_timer_start(&read->process->round_timer, begin_round, TRIAL_PAUSE_MS, 0);
 }
 
+static void end_catch_up_round(struct final_read *read) {
+  const bool goes_on = catch_up_end_round(read->catch_up);
+  if (!goes_on) {
+    catch_up_free(read->catch_up);
+    read->catch_up = NULL;
+    read->progress_ns = time_running_ns();
+  }
+  uv_timer_start(&read->process->round_timer, begin_round, goes_on ? CATCH_UP_PAUSE_MS : 0, 0);
+}
+
 static void end_round(struct final_read *read) {
   struct client_process *process = read->process;
+  if (read->catch_up) {
+    end_catch_up_round(read);
+    return;
+  }
   if (read->trial) {
     end_trial_round(read);
     return;
@@ -406,6 +426,8 @@ static bool take_trial_reply(struct final_read *read, struct client_session *ses
 
 bool final_read_still_waits(const struct client_session *session, const struct reply *reply) {
   const struct final_read *read = session->process->final_read;
+  if (read->catch_up)
+    return !catch_up_is_final(read->catch_up, session, reply);
   if (read->trial)
     return true;
   return reply->outcome == OUTCOME_OK && !read->is_last_round &&
@@ -433,7 +455,9 @@ void final_read_answered(struct client_session *session, const struct reply *rep
   read->shared = node_reads_are_shared(process->node_reads, read->node_count);
   if (process->choices)
     note_chosen_call(read, session);
-  if (read->trial ? take_trial_reply(read, session, reply) : take_reply(read, session, reply))
+  if (read->catch_up)
+    catch_up_answered(read->catch_up, session, reply);
+  else if (read->trial ? take_trial_reply(read, session, reply) : take_reply(read, session, reply))
     submit(read, session);
   else
     take_next_item(read, session);
@@ -502,6 +526,9 @@ void final_read_begin(struct client_process *process) {
     hold(read);
     return;
   }
+  if (read_plan_subscribes(process->plan))
+    read->catch_up =
+        catch_up_new(process, MAX(BEHIND_TIMEOUTS * request_timeout_ns(process->options), STALL_MIN_NS));
   if (process->must_compare)
     read->trial = convergence_new(read->item_count, process->options->live_within_ns, time_running_ns());
   uv_timer_start(&process->round_timer, begin_round, 0, 0);
@@ -516,6 +543,7 @@ void final_read_free(struct final_read *read) {
   }
   for (size_t i = 0; i < read->reader_count; i++)
     reading_free(&read->readers[i].reading);
+  catch_up_free(read->catch_up);
   convergence_free(read->trial);
   free(read->nodes);
   free(read->readers);

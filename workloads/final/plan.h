@@ -43,6 +43,9 @@ bool read_plan_drains(const struct read_plan *plan);
 /* Returns true if a client answers the polls from subscriptions of its own. */
 bool read_plan_subscribes(const struct read_plan *plan);
 
+/* Returns the offset after the last entry of a log that the load has seen, or 0. */
+int64_t read_plan_end_of(const struct read_plan *plan, struct text key);
+
 /* The progress of reading one item at one node. All zero is valid before reading_begin(). */
 struct reading {
   const struct read_plan *plan;

@@ -143,13 +143,16 @@ static struct arguments probe_log(struct reading *reading) {
   return poll;
 }
 
+int64_t read_plan_end_of(const struct read_plan *plan, struct text key) {
+  const struct log_end *end =
+      plan->ends.count > 0 ? hash_table_find(&plan->ends, sizeof *end, checksum(key.data, key.size)) : NULL;
+  return end ? end->offset : 0;
+}
+
 bool reading_is_behind(const struct reading *reading, const struct arguments *poll,
                        const struct answer *answer) {
-  if (reading->plan->ends.count == 0)
-    return false;
-  const struct log_end *end =
-      hash_table_find(&reading->plan->ends, sizeof *end, checksum(poll->key.data, poll->key.size));
-  return end && reading->offset < end->offset && log_end_of(poll->function, answer->value) <= reading->offset;
+  return reading->offset < read_plan_end_of(reading->plan, poll->key) &&
+         log_end_of(poll->function, answer->value) <= reading->offset;
 }
 
 static enum reading_state learn_poll(struct reading *reading, enum outcome outcome,

@@ -44,10 +44,18 @@ void logs_begin_poll(struct arguments *poll, int64_t from, struct drawn_text *te
   poll->value = text_make(text->value, (size_t)size);
 }
 
+static int place_of(size_t client, int object) {
+  return (int)(client % GROUP_SIZE) * KEYS_PER_SET + object;
+}
+
+struct subscription logs_subscription(const struct working_set *set, size_t client, int object) {
+  return (struct subscription){set->keys[object], (int64_t)set->versions[place_of(client, object)]};
+}
+
 /* Draws any call. For a poll, returns the client's offset in its log, and otherwise NULL. */
 static uint64_t *draw_without_offset(struct draw *draw) {
   objects_draw_call(draw);
-  draw->note->other = (int)(draw->client % GROUP_SIZE) * KEYS_PER_SET + draw->note->object;
+  draw->note->other = place_of(draw->client, draw->note->object);
   return workload_is_write(draw->arguments) ? NULL : &draw->set->versions[draw->note->other];
 }
 

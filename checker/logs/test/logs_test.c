@@ -174,3 +174,41 @@ Test(logs, transactions_and_malformed_operations_are_refused_with_their_place) {
   for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
     expect(cases[i][0], NULL, cases[i][1]);
 }
+
+Test(logs, entries_that_are_trimmed_unread_are_a_gap_only_if_nearly_all_are) {
+  for (int kept = 2; kept <= 3; kept++) {
+    struct bytes text = {0};
+    for (int i = 0; i < 20; i++)
+      bytes_append_format(&text, CALL("ok", "append", "%d", "%d"), 100 + i, i);
+    bytes_append_format(&text, TRIM("ok", 20) OP(0, "ok", "poll", "0", "{:trimmed %d}", " :key :x"),
+                        20 - kept);
+    bytes_append_format(&text, OP(0, "ok", "poll", "%d", "[%s [18 118] [19 119]]", " :key :x"), 20 - kept,
+                        kept == 3 ? "[17 117]" : "");
+    expect((const char *)text.data, NULL,
+           kept == 3 ? "valid; no warning"
+                     : "valid; 18 of the acknowledged entries were trimmed before any poll");
+    bytes_free(&text);
+  }
+}
+
+Test(logs, an_unknown_outcome_displaces_no_entry_once_the_polls_refute_it) {
+#define KEEPS_TWO                                                                                            \
+  "{:history 1 :retention \"2\"}\n" APPEND(10, 0) APPEND(11, 1) FROM("ok", 0, "[0 10] [1 11]", "")           \
+      OP(8, "info", "append", "12", "nil", " :key :x") TRIMMED(1) FINAL(1, "[1 11]")
+  expect(KEEPS_TWO, NULL, "valid");
+  expect(KEEPS_TWO FINAL(2, ""), NULL, "lost write");
+  expect(KEEPS_TWO FINAL(2, "[2 12]") FINAL(3, ""), NULL, "valid");
+}
+
+Test(logs, a_new_subscription_does_not_make_up_for_one_that_has_stopped) {
+#define STOPPED                                                                                              \
+  CALL("ok", "put", "10", "1") CALL("ok", "put", "11", "2") FROM("ok", 0, "[1 10]", "") FINAL(2, "")
+  expect(STOPPED FINAL(0, "[1 10] [2 11]") FINAL(3, ""), "change-stream", "divergence");
+  expect(STOPPED FINAL(2, "[2 11]") FINAL(0, "[1 10] [2 11]") FINAL(3, ""), "change-stream", "valid");
+}
+
+Test(logs, a_stream_whose_deletes_all_change_nothing_has_a_gap) {
+#define IDLE CALL("ok", "delete", "nil", "nil") CALL("ok", "delete", "nil", "nil")
+  expect(CALL("ok", "put", "10", "1") IDLE IDLE IDLE IDLE IDLE FROM("ok", 0, "[1 10]", ""), "change-stream",
+         "valid; all 10 deletes returned null");
+}

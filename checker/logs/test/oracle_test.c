@@ -91,31 +91,6 @@ static bool observations_clash(const struct oracle *oracle) {
   return false;
 }
 
-static bool drops_too_much(const struct oracle *oracle, const struct sample_call *poll, int key) {
-  const struct sample *sample = oracle->sample;
-  const struct observation *last = NULL;
-  FOR_OBSERVATIONS (at)
-    if (poll->first[key] != NOT_TRIMMED && at->entry.key == key && at->entry.offset < poll->first[key] &&
-        (!last || at->entry.offset > last->entry.offset))
-      last = at;
-  if (!last)
-    return false;
-  const struct sample_call *append = append_of(oracle, last->entry);
-  uint32_t newer = 0;
-  FOR_CALLS (at, sample) {
-    if (at->outcome == OUTCOME_FAIL || at->invoked > poll->completed ||
-        (at->own.key != key && !sample->retention.is_shared))
-      continue;
-    if (at->function == TRIM && at->own.offset > last->entry.offset)
-      return false;
-    newer += at->function <= DELETE && at != append &&
-             (at->outcome == OUTCOME_INFO || at->completed > append->invoked);
-  }
-  const uint32_t kept = sample->retention.kept;
-  return append->invoked > poll->completed ||
-         !(sample->retention.is_any || (kept > 0 && (newer >= kept || sample->redelivers)));
-}
-
 /* Returns true if the call makes its process forget the assignment and the positions that it had. */
 static bool resets(const struct sample_call *call) {
   return call->function >= ASSIGN ? call->outcome != OUTCOME_FAIL
@@ -248,6 +223,85 @@ static bool ends_early(const struct oracle *oracle, const struct sample_call *po
         at->by->completed < poll->invoked && (at->by->function != POLL || !is_final(oracle->sample, at->by)))
       return true;
   return false;
+}
+
+/* Returns true if some poll would have returned an entry at this offset. */
+static bool is_covered(const struct sample *sample, int key, int offset) {
+  FOR_CALLS (poll, sample) {
+    if (poll->function != POLL || !shows_result(poll))
+      continue;
+    const struct position start = position_of(sample, poll, key);
+    for (const struct pair *at = poll->entries; at < poll->entries + poll->count; at++)
+      if (at->key == key && (start.next == UNKNOWN || at->offset >= start.next)) {
+        const int moved = at->offset < start.reach ? at->offset : start.reach,
+                  from = start.next == UNKNOWN ? at->offset
+                         : moved > start.next  ? moved
+                                               : start.next;
+        if (from <= offset && offset < end_of(poll, key, start.next))
+          return true;
+        break;
+      }
+  }
+  return false;
+}
+
+/* Returns the offset at which the final read has found the end of the log, or UNKNOWN. */
+static int end_of_log(const struct oracle *oracle, int key) {
+  const struct sample *sample = oracle->sample;
+  int end = INT_MIN;
+  FOR_CALLS (poll, sample) {
+    bool counts = poll->function == POLL && is_final(sample, poll) && is_empty(sample, poll) &&
+                  start_of(sample, poll, key) != UNKNOWN && (sample->has_steps || poll->own.key == key);
+    FOR_CALLS (later, sample)
+      counts &= !sample->has_steps || later <= poll || later->process != poll->process;
+    end = counts && start_of(sample, poll, key) > end ? start_of(sample, poll, key) : end;
+  }
+  FOR_OBSERVATIONS (at)
+    if (at->entry.key == key && at->entry.offset >= end)
+      return UNKNOWN;
+  FOR_CALLS (at, sample)
+    if (shows_result(at) && at->first[key] != NOT_TRIMMED && at->first[key] > end)
+      return UNKNOWN;
+  return end == INT_MIN ? UNKNOWN : end;
+}
+
+static bool is_absent(const struct oracle *oracle, const struct sample_call *append) {
+  const int key = append->own.key, end = end_of_log(oracle, key);
+  int from = 0;
+  FOR_OBSERVATIONS (at) {
+    if (append_of(oracle, at->entry) == append)
+      return false;
+    if (at->entry.key == key && at->by->completed < append->invoked && at->entry.offset >= from)
+      from = at->entry.offset + 1;
+  }
+  while (end != UNKNOWN && from < end && is_covered(oracle->sample, key, from))
+    from++;
+  return from >= end;
+}
+
+static bool drops_too_much(const struct oracle *oracle, const struct sample_call *poll, int key) {
+  const struct sample *sample = oracle->sample;
+  const struct observation *last = NULL;
+  FOR_OBSERVATIONS (at)
+    if (poll->first[key] != NOT_TRIMMED && at->entry.key == key && at->entry.offset < poll->first[key] &&
+        (!last || at->entry.offset > last->entry.offset))
+      last = at;
+  if (!last)
+    return false;
+  const struct sample_call *append = append_of(oracle, last->entry);
+  uint32_t newer = 0;
+  FOR_CALLS (at, sample) {
+    if (at->outcome == OUTCOME_FAIL || at->invoked > poll->completed ||
+        (at->own.key != key && !sample->retention.is_shared))
+      continue;
+    if (at->function == TRIM && at->own.offset > last->entry.offset)
+      return false;
+    newer += at->function <= DELETE && at != append &&
+             (at->outcome == OUTCOME_INFO ? !is_absent(oracle, at) : at->completed > append->invoked);
+  }
+  const uint32_t kept = sample->retention.kept;
+  return append->invoked > poll->completed ||
+         !(sample->retention.is_any || (kept > 0 && (newer >= kept || sample->redelivers)));
 }
 
 static bool is_invalid(const struct sample *sample) {

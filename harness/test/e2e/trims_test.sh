@@ -22,6 +22,7 @@ done
 BUG=greedy expect 1 'Fewer than 4 entries' faultless
 BUG=overtrim expect 1 'were trimmed' faultless
 BUG=replay expect 1 'poll that goes back' faultless
+BUG=stall expect 1 'the final poll .* found no further entry' faultless --request-timeout 500ms
 BUG=deletes expect 1 'passes over an entry.* has null' faultless
 
 # Each request of the first fault times out, and arrives afterwards.

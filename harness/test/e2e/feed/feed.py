@@ -6,6 +6,7 @@ greedy    one change fewer is kept than the description says
 overtrim  a trim also drops the change that it names
 replay    a subscription that has lasted for a second gets its last change again
 deletes   some deletes are not pushed
+stall     a subscription that has lasted for a second gets nothing more
 """
 
 import json
@@ -37,8 +38,8 @@ class Feed:
         began = time.monotonic()
 
         def push(change):
-            is_repeated = BUG == "replay" and time.monotonic() > began + 1
-            return change[0] < start or (send(change) and (not is_repeated or send(change)))
+            copies = {"replay": 2, "stall": 0}.get(BUG, 1) if time.monotonic() > began + 1 else 1
+            return change[0] < start or all(send(change) for _ in range(copies))
 
         if max(start, 1) < self.first and BUG != "silent":
             send({"trimmed": self.first})
