@@ -75,6 +75,10 @@ bool role_unsuitable(const struct fault *fault, const struct facts *facts, struc
               facts->role);
     return true;
   }
+  if ((fault->needs & CAPABILITY_BIT(CAN_SHAPE_CLIENTS)) && !facts->roles.serves[role]) {
+    error_set(error, ERR_UNSUPPORTED, "the role %s does not serve clients", facts->role);
+    return true;
+  }
   /* The other end of a link may be a node of any role. */
   const size_t size = facts_role_size(facts, (size_t)role),
                needed = fault_touches_only_links(fault) && fault->nodes_min == 2 ? 1 : fault->nodes_min;

@@ -16,6 +16,7 @@ nats)
   setup_list=gallery needs namespaces fuse nats-server
   expect 0 '' /usr/bin/python3 -B "$here/nats_digest_test.py" "$(command -v nats-server)"
   expect_queries writes
+  expect 0 'Trimmed: [1-9]' "${run[@]}" --workload log --nemesis link-clients-delay --time 8s
   expect 1 'Lost (or unexpected )?data' "${run[@]}" --nemesis disk-power-loss-all --time 10s
   ;;
 redis)

@@ -30,6 +30,13 @@ valid partition,pause,kill 3 partition
 if have fuse; then
   valid disk-power-loss-all,disk-slow-all 1 disk-power-loss-all
 fi
+# Without compactions and snapshots, the watches of every version deliver each change.
+expect 0 '^A correct log' "$assay" run --system etcd --workload change-stream --leave-out trim --rate 2000 --time 20s --seed 1 \
+  --nemesis partition,kill,link-clients-delay,link-clients-cut --store "$store"
+# A compaction ends a watch that begins before it.
+expect 0 'Trimmed: [1-9]' "$assay" run --system etcd --workload change-stream --leave-out delete --rate 2000 --time 3s \
+  --nemesis none --store "$store"
+
 # etcd supports no snapshot faults, and cannot demote a member.
 swarm=("$assay" run --system etcd --seed 61 --time 3s --final 200ms --store "$store")
 expect 0 'with [0-9]+ membership fault' "${swarm[@]}" --nemesis snapshot,membership-demote,membership-transfer,swarm

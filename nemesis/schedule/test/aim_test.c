@@ -28,9 +28,13 @@ static size_t count_shaped(const struct aim *aim, size_t nodes) {
   return count;
 }
 
+static bool is_at_clients(const struct fault *fault) {
+  return fault->needs & CAPABILITY_BIT(CAN_SHAPE_CLIENTS);
+}
+
 Test(link_faults, some_links_are_shaped_but_never_from_a_node_to_itself) {
   for (size_t i = 0; i < link_faults.count; i++)
-    for (size_t nodes = 2; nodes <= 5; nodes++)
+    for (size_t nodes = 2; nodes <= 5 && !is_at_clients(&link_faults.faults[i]); nodes++)
       for (uint64_t seed = 0; seed < SEEDS; seed++) {
         const char *name = link_faults.faults[i].description.name;
         const struct aim aim = aim_of(name, nodes, (int)(seed % nodes), seed);
@@ -91,10 +95,11 @@ Test(link_faults, parameters_cover_their_whole_range) {
   expect_range("link-flap", "down_ms", 100, 600);
 }
 
-Test(link_faults, one_node_has_no_links) {
+Test(link_faults, one_node_has_links_only_to_its_clients) {
   const struct facts alone = {.nodes = 1, .primary = 0, .old_primary = -1, .free = {true}};
   for (size_t i = 0; i < link_faults.count; i++)
-    cr_assert(fault_unsuitable(&link_faults.faults[i], &alone, NULL));
+    cr_assert_neq(fault_unsuitable(&link_faults.faults[i], &alone, NULL),
+                  is_at_clients(&link_faults.faults[i]));
 }
 
 Test(clock_faults, targets_and_offsets_cover_their_whole_range) {

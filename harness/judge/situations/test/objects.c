@@ -102,7 +102,7 @@ static const char *use_list(json_t *list, enum model_id model, struct text f, js
 
 static json_t *use_log(json_t *log, struct text f, json_t *value) {
   if (!function_answers(f)) {
-    json_array_append(log, value);
+    json_array_append(log, value ?: json_null());
     return json_integer((json_int_t)json_array_size(log) - 1);
   }
   json_t *entries = json_array();
@@ -118,7 +118,7 @@ const char *objects_execute(json_t *store, enum model_id model, const struct arg
   *result = NULL;
   if (model == MODEL_LIST_APPEND || model == MODEL_RW_REGISTER)
     *result = transact(store, value, model == MODEL_LIST_APPEND);
-  else if (model == MODEL_LOG || model == MODEL_AT_LEAST_ONCE_LOG)
+  else if (family_of(&model_table[model])->has_offsets)
     *result = use_log(list_of(store, call->key.data, NULL), call->function, value);
   else if (model == MODEL_POSIX)
     error = use_name(store, call, value, result);
