@@ -148,8 +148,10 @@ static json_t *analyse(struct bench *bench) {
   traffic_count(bench->history, &timeline, &bench->traffic);
   cr_assert_eq(check_history(bench->history, &(struct check_options){0}, &check, &error), 0, "%s",
                error.message);
+  /* The first two shapes are the write and the poll. Without puts, a change stream still has its deletes. */
+  const uint32_t needed = model_traits(text_of(bench->system.model))->has_subscriptions ? 2 : 3;
   const bool lacks_function =
-      check.consistency.level == CONSISTENCY_LOG && (bench->scenario.refused_shapes & 3);
+      check.consistency.level == CONSISTENCY_LOG && (bench->scenario.refused_shapes & needed);
   const enum verdict harmless = lacks_function ? VERDICT_VACUOUS : VERDICT_VALID;
   cr_assert_eq(check.verdict, bench->scenario.faulty[0] ? VERDICT_INVALID : harmless, "%s: %s",
                bench->system.model, check.explanation);
