@@ -186,7 +186,7 @@ struct subscription {
   int64_t offset;  /* Where the client's next poll begins */
 };
 
-/* These return where a client stands in a stream of its working set. The second is in logs.c. */
+/* These return a client's position in a stream of its working set. The second is in logs.c. */
 struct subscription generator_subscription(const struct generator *generator, size_t client, int object);
 struct subscription logs_subscription(const struct working_set *set, size_t client, int object);
 

@@ -59,7 +59,7 @@ static void keep_source(struct example *example, int64_t offset, struct text val
     example->keep[log_appender(index, append)] = true;
 }
 
-/* Appends what remains of the list at which the reader stands. Returns false, and appends nothing, if no
+/* Appends what remains of the reader's current list. Returns false, and appends nothing, if no
  * entry remains. */
 static bool keep_list(struct example *example, uint32_t poll, struct log_reader *reader, struct bytes *json) {
   const struct log_finding *finding = example->finding;

@@ -1,6 +1,6 @@
 /* catch_up.h: lets the subscriptions of the load catch up, before the final read of a change stream.
  *
- * The final read subscribes anew, so it would pass a subscription that has stayed open but delivers nothing.
+ * The final read opens new subscriptions, so it would pass one that has stayed open but delivers nothing.
  * Here each client polls its keys where it stopped, in rounds, until it has what the load has seen. If none
  * advances for a long time, the empty polls of one more round are final. */
 #ifndef ASSAY_WORKLOADS_FINAL_CATCH_UP_H
