@@ -205,13 +205,12 @@ static bool take_list(struct indexing *work, uint32_t position, const struct log
 }
 
 /* A lagging node that stops answering has not shown that it lacks anything. */
-static void take_poll_without_result(struct indexing *work, const struct operation *poll,
-                                     const struct log_call *call) {
+static void take_poll_without_result(struct indexing *work, uint32_t position, const struct log_call *call) {
   struct log_index *index = work->index;
+  const struct operation *poll = &index->history->operations[position];
   if (call->has_offset) {
     const uint32_t number = log_number(index, call->key);
-    uint32_t *end =
-        log_end_at(index, &index->logs[number], (uint32_t)(poll - index->history->operations), call->offset);
+    uint32_t *end = log_end_at(index, &index->logs[number], position, call->offset);
     if (*end != NONE && index->spans[*end].from == call->offset)
       *end = NONE;
   } else if (poll->outcome != OUTCOME_FAIL) {
@@ -236,7 +235,7 @@ static const char *take_poll(struct indexing *work, uint32_t position, const str
   while (log_next_key(&reader))
     has_result |= take_list(work, position, call, &reader);
   if (poll->outcome != OUTCOME_OK || is_unrecorded) {
-    take_poll_without_result(work, poll, call);
+    take_poll_without_result(work, position, call);
     return NULL;
   }
   const uint32_t number = consumer_of(work, poll->process);
