@@ -1,6 +1,7 @@
 #include "base/printable.h"
 
 #include <pthread.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 static inline bool continues(unsigned char byte) {
@@ -107,6 +108,49 @@ void bytes_append_shown(struct bytes *out, const char *text, size_t size) {
   }
 }
 
+/* Returns the largest size up to `most` that does not split a character. `text[most]` must be readable. */
+static size_t whole_characters(const char *text, size_t most) {
+  size_t size = most;
+  while (size > 0 && most - size < 3 && continues((unsigned char)text[size]))
+    size--;
+  return size;
+}
+
+/* Ends the first `length` bytes of a text that did not fit with the mark. Returns the new length. */
+static size_t mark_cut(char *out, size_t size, size_t length) {
+  assert(length < size);
+  out[length] = '\0';
+  if (size < sizeof CUT_MARK)
+    return length;
+  const size_t kept = whole_characters(out, MIN(length, size - sizeof CUT_MARK));
+  memcpy(out + kept, CUT_MARK, sizeof CUT_MARK);
+  return kept + strlen(CUT_MARK);
+}
+
+void text_copy(char *out, size_t size, struct text text) {
+  if (size == 0)
+    return;
+  const size_t length = text.size < size ? text.size : whole_characters(text.data, size - 1);
+  if (length > 0)
+    memcpy(out, text.data, length);
+  out[length] = '\0';
+  if (length < text.size)
+    mark_cut(out, size, length);
+}
+
+void text_vformat(char *out, size_t size, const char *format, va_list arguments) {
+  assert(size > 0);
+  if (vsnprintf(out, size, format, arguments) >= (int)size)
+    mark_cut(out, size, size - 1);
+}
+
+void text_format(char *out, size_t size, const char *format, ...) {
+  va_list arguments;
+  va_start(arguments, format);
+  text_vformat(out, size, format, arguments);
+  va_end(arguments);
+}
+
 size_t shown_copy(char *out, size_t room, const char *text, bool lines) {
   const size_t size = strlen(text);
   size_t length = 0;
@@ -118,12 +162,37 @@ size_t shown_copy(char *out, size_t room, const char *text, bool lines) {
       glyph.size = 1;
     }
     if (length + glyph.size >= room)
-      break;
+      return mark_cut(out, room, length);
     memcpy(out + length, glyph.shown, glyph.size);
     length += glyph.size;
   }
   out[length] = '\0';
   return length;
+}
+
+/* ---- Lines ---- */
+
+#define INDENTED_LINE_SIZE 2000
+
+struct text text_last_lines(struct text text, size_t lines) {
+  while (text.size > 0 && text.data[text.size - 1] == '\n')
+    text.size--;
+  size_t start = text.size;
+  for (size_t found = 0; start > 0; start--)
+    if (text.data[start - 1] == '\n' && ++found == lines)
+      break;
+  return text_make(text.data + start, text.size - start);
+}
+
+void bytes_append_indented(struct bytes *out, struct text lines, const char *indent) {
+  for (size_t start = 0, size; start < lines.size; start += size + 1) {
+    const char *line = lines.data + start, *end = memchr(line, '\n', lines.size - start);
+    size = end ? (size_t)(end - line) : lines.size - start;
+    const bool is_cut = size > INDENTED_LINE_SIZE;
+    bytes_append(out, indent, strlen(indent));
+    bytes_append_shown(out, line, is_cut ? whole_characters(line, INDENTED_LINE_SIZE) : size);
+    bytes_append_format(out, "%s\n", is_cut ? CUT_MARK : "");
+  }
 }
 
 /* -- Escaped copies for printf arguments ----------------------------------------------------------------- */
@@ -151,6 +220,14 @@ static struct bytes *next_copy(void) {
   struct bytes *copy = &copies[next++ % KEPT_COPIES];
   bytes_clear(copy);
   return copy;
+}
+
+const char *shortened(const char *text, size_t most) {
+  if (!text || strnlen(text, most + 1) <= most)
+    return text;
+  struct bytes *copy = next_copy();
+  bytes_append_format(copy, "%.*s" CUT_MARK, (int)whole_characters(text, most), text);
+  return (const char *)copy->data;
 }
 
 const char *shown(const char *text) {

@@ -6,6 +6,7 @@
 #ifndef ASSAY_PRINTABLE_H
 #define ASSAY_PRINTABLE_H
 
+#include <stdarg.h>
 #include <stdio.h>
 
 #include "base/bytes.h"
@@ -35,8 +36,27 @@ const char *shown_on(FILE *out, const char *text);
 const char *as_utf8(const char *text);
 
 /* Works like shown() without allocating. Writes at most `room` bytes to `out`, including the NUL, and
- * truncates at a character boundary. Keeps newlines if `lines` is set. Returns the length. */
+ * truncates like text_copy(). Keeps newlines if `lines` is set. Returns the length. */
 size_t shown_copy(char *out, size_t room, const char *text, bool lines);
+
+/* Text that is too long ends at a character boundary with this mark, because a part could read like a whole.
+ */
+#define CUT_MARK "…"
+
+/* Returns `text`, or a copy of its first `most` bytes with CUT_MARK. Use it instead of a precision in a
+ * format. The result has the same lifetime as that of shown(). */
+const char *shortened(const char *text, size_t most);
+
+/* These write at most `size` bytes to `out`, including the NUL and a CUT_MARK if the text does not fit. */
+void text_copy(char *out, size_t size, struct text text);
+void text_format(char *out, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
+void text_vformat(char *out, size_t size, const char *format, va_list arguments)
+    __attribute__((format(printf, 3, 0)));
+
+/* Returns the last lines of a text, without the line breaks at its end. */
+struct text text_last_lines(struct text text, size_t lines);
+/* Appends each line after `indent`, escaped, and cut if it is very long. */
+void bytes_append_indented(struct bytes *out, struct text lines, const char *indent);
 
 enum markup {
   MARKUP_XML,

@@ -97,7 +97,7 @@ static void record_error(struct assay_history *history, const char *format, ...)
   char text[200];
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(text, sizeof text, format, arguments);
+  text_vformat(text, sizeof text, format, arguments);
   va_end(arguments);
   if (history->record_error.code == 0)
     error_set(&history->record_error, ERR_BAD_INPUT, "%s", text);
@@ -119,7 +119,8 @@ static void append_member(struct assay_history *history, uint32_t operation, con
   char *line = on_one_line(json);
   bytes_append_format(&history->lines, ",\"%s\":%s", name, line);
   if (!jscan_is_valid(line, strlen(line)))
-    record_error(history, "the %s of operation %" PRIu32 " is not valid JSON: %.60s", name, operation, line);
+    record_error(history, "the %s of operation %" PRIu32 " is not valid JSON: %s", name, operation,
+                 shortened(line, 60));
   free(line);
 }
 

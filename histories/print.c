@@ -173,20 +173,9 @@ static void print_answer(struct bytes *out, const struct answer *answer) {
   print_members(out, answer);
 }
 
-/* Copies the text to `out` and frees it. If it does not fit, it ends at a character boundary with an
- * ellipsis, because a cut listing would read like a shorter one. */
+/* Copies the text to `out` and frees it. */
 static void copy_out(struct bytes *text, char *out, size_t size) {
-  static const char ellipsis[] = "…";
-  if (size > 0) {
-    const char *end = text->size >= size && size >= sizeof ellipsis ? ellipsis : "";
-    size_t fits = text->size < size ? text->size : size - 1 - strlen(end);
-    if (fits < text->size)
-      while (fits > 0 && (text->data[fits] & 0xC0) == 0x80)
-        fits--;
-    if (fits > 0)
-      memcpy(out, text->data, fits);
-    memcpy(out + fits, end, strlen(end) + 1);
-  }
+  text_copy(out, size, text_of_bytes(text));
   bytes_free(text);
 }
 

@@ -44,9 +44,9 @@ int system_find(const char *name, struct system_description **system, struct err
     status = system_open(example, system, error);
   else
     status = error_set(error, ERR_NOT_FOUND,
-                       "unknown system '%.200s': name a folder that contains a file 'system' "
+                       "unknown system '%s': name a folder that contains a file 'system' "
                        "(docs/reference/system-description.md), or one of those in %s",
-                       name, shipped);
+                       shortened(name, 200), shipped);
   free(example);
   free(share);
   free(directory);

@@ -18,8 +18,8 @@ static int check_group_name(const struct reading *reading, const char *key, cons
       name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0' || strlen(name) > ROLE_NAME_MAX)
     return REFUSE(reading, line,
                   "%s takes one name of up to %d lower-case letters, digits and hyphens, such as name-node, "
-                  "not '%.60s'",
-                  key, ROLE_NAME_MAX, name);
+                  "not '%s'",
+                  key, ROLE_NAME_MAX, shortened(name, 60));
   return system_find_group(reading->system, name)
              ? REFUSE(reading, line, "the %s %s is already defined", key, name)
              : 0;
@@ -81,8 +81,8 @@ static int order_roles(const struct reading *reading, struct system_description 
       role->serves = true;
     else
       status = REFUSE(reading, line_of(reading, "client-roles"),
-                      "client-roles names '%.60s', but there is no line 'role %.60s'", names.items[i],
-                      names.items[i]);
+                      "client-roles names '%s', but there is no line 'role %s'",
+                      shortened(names.items[i], 60), shortened(names.items[i], 60));
   }
   words_free(&names);
   for (size_t i = 0, front = 0; i < system->role_count; i++) {
@@ -114,9 +114,9 @@ static int check_peer(const struct reading *reading, size_t index) {
     if (!node_may_expand(reading->system, role, unknown.items[i]))
       status = REFUSE(
           reading, line,
-          "peer cannot use $%.60s: it has NAME, ID, HOST, PORT, PEER_PORT, EXTRA_PORT, DATA and, with roles, ROLE "
+          "peer cannot use $%s: it has NAME, ID, HOST, PORT, PEER_PORT, EXTRA_PORT, DATA and, with roles, ROLE "
           "and ROLE_ID. If the node expands the variable itself, list it in variables",
-          unknown.items[i]);
+          shortened(unknown.items[i], 60));
   words_free(&unknown);
   return status;
 }

@@ -25,8 +25,8 @@ int use_builtin_s3(const struct description_source *source, int line, struct sys
     if (!description_matches(system->models.items[i], "^(s3|register|cas-register|key-value)$"))
       return SOURCE_REFUSE(
           source, line,
-          "the built-in client s3 supports the models s3, register, cas-register and key-value, not %.60s",
-          system->models.items[i]);
+          "the built-in client s3 supports the models s3, register, cas-register and key-value, not %s",
+          shortened(system->models.items[i], 60));
   if (!*url && system->external)
     return SOURCE_REFUSE(source, line,
                          "an external store needs a URL, as in: builtin s3 http://$HOST:$PORT/BUCKET");

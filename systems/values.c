@@ -154,8 +154,8 @@ static int finish_command(const struct description_value *value) {
   const char *text = string_of(value);
   const struct shell_scan scan = scan_shell(text);
   if (scan.unclosed)
-    return REFUSE(value, value->line, "lacks a closing %c after: %.60s", scan.unclosed,
-                  text + scan.opened_at);
+    return REFUSE(value, value->line, "lacks a closing %c after: %s", scan.unclosed,
+                  shortened(text + scan.opened_at, 60));
   if (is_quote(*text) && scan.quoted_blank && !scan.plain_blank && !is_quoted_path(value->source, text))
     return REFUSE(
         value, value->line,
@@ -202,9 +202,9 @@ static int remove_comment(struct description_value *value, size_t from) {
     if (syntax == VALUE_PATTERN || (syntax == VALUE_GLOBS && isalnum((unsigned char)at[1])))
       return REFUSE(
           value, value->last_line,
-          "has '%.40s', which may be a comment or part of the pattern: move a comment to its own line, or "
+          "has '%s', which may be a comment or part of the pattern: move a comment to its own line, or "
           "write [#] to match #",
-          at);
+          shortened(at, 40));
     cut(value, (size_t)(at - text));
     break;
   }
@@ -325,10 +325,10 @@ static int finish_literal(struct description_value *value, const char *usage) {
   if (description_scripts_match(value->source, value->source->text, usage))
     return 0;
   const char other = *text == '"' ? '\'' : '"';
-  return REFUSE(
-      value, value->line,
-      "has quotes that would become part of $PEERS: remove %s, or write %c%.100s%c to keep the quotes",
-      description_matches(text, "^. *.$") ? "the line to get the default" : "them", other, text, other);
+  return REFUSE(value, value->line,
+                "has quotes that would become part of $PEERS: remove %s, or write %c%s%c to keep the quotes",
+                description_matches(text, "^. *.$") ? "the line to get the default" : "them", other,
+                shortened(text, 100), other);
 }
 
 /* Removes the quotes around each word, or around several. */
@@ -362,8 +362,8 @@ int description_value_finish(struct description_value *value) {
     if (!is_quoted(text))
       return 0;
     return REFUSE(value, value->line,
-                  "has quotes that may be part of the pattern: remove them, or write (%.100s) to match them",
-                  text);
+                  "has quotes that may be part of the pattern: remove them, or write (%s) to match them",
+                  shortened(text, 100));
   case VALUE_TEMPLATE:
     return finish_literal(value, "([[{] *|\\['\"?|eval .*)" PEERS_VARIABLE);
   case VALUE_SEPARATOR:

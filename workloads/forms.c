@@ -73,8 +73,8 @@ static int refuse_name(const char *name, struct error *error) {
     bytes_append_format(&known, "%s, ", options[i].name);
   error_set(
       error, ERR_BAD_INPUT,
-      "--leave-out: unknown name '%.60s'; use %sor an operation with one of its options, as in mkdir:parents",
-      shown(name), (const char *)known.data);
+      "--leave-out: unknown name '%s'; use %sor an operation with one of its options, as in mkdir:parents",
+      shortened(shown(name), 60), (const char *)known.data);
   bytes_free(&known);
   return ERR_BAD_INPUT;
 }

@@ -144,13 +144,21 @@ static const struct rule *rule_of(const char *line, const char *rest, regmatch_t
   return NULL;
 }
 
+/* The class of a panic depends on all these bytes, so the mark follows them. */
+static void copy_line(const char *line, char out[PANIC_LINE_SIZE]) {
+  snprintf(out, PANIC_LINE_SIZE, "%.*s%s", PANIC_LINE_BYTES, line,
+           strlen(line) > PANIC_LINE_BYTES ? CUT_MARK : "");
+}
+
 /* Rust and Redis have the message in the next line. */
 static void copy_with_sequel(const char *line, const char *rest, char out[PANIC_LINE_SIZE]) {
   rest += strspn(rest, "\n");
-  if (*line && strchr(":=", line[strlen(line) - 1]) && *rest)
-    snprintf(out, PANIC_LINE_SIZE, "%s %.*s", line, (int)strcspn(rest, "\n"), rest);
-  else
-    snprintf(out, PANIC_LINE_SIZE, "%s", line);
+  char joined[LINE_BYTES];
+  if (*line && strchr(":=", line[strlen(line) - 1]) && *rest) {
+    snprintf(joined, sizeof joined, "%s %.*s", line, (int)strcspn(rest, "\n"), rest);
+    line = joined;
+  }
+  copy_line(line, out);
 }
 
 static bool find_in_line(const char *line, const char *rest, struct panic *panic) {
@@ -172,7 +180,7 @@ static bool find_in_line(const char *line, const char *rest, struct panic *panic
   /* A line from another file has the same class as if it had been in this one. */
   quoted += strlen(": ");
   if (!find_in_line(quoted, "", panic))
-    snprintf(panic->line, sizeof panic->line, "%s", quoted);
+    copy_line(quoted, panic->line);
   return true;
 }
 
@@ -321,12 +329,13 @@ struct log_ending log_ending_in(char *text) {
     if (ending.is_panic)
       continue;
     ending.is_panic = is_certain || (has_words(line, ENDING_PANIC) && !has_words(line, SETTING));
+    ending.offset = (size_t)(line - text);
     if (is_certain)
       memcpy(ending.line, panic.line, sizeof ending.line);
     else
       copy_with_sequel(line, rest, ending.line);
   }
   if (!ending.is_panic)
-    snprintf(ending.line, sizeof ending.line, "%s", notable ?: last);
+    copy_line(notable ?: last, ending.line);
   return ending;
 }

@@ -9,7 +9,8 @@
 #define LOGGED_PANIC "assay: panic in the file "                         /* NAME: LINE */
 #define LOGGED_ERASURE "assay: this node has erased a part of this log"
 
-#define PANIC_LINE_SIZE 300
+#define PANIC_LINE_BYTES 299 /* A longer line is cut, and gets CUT_MARK. */
+#define PANIC_LINE_SIZE (PANIC_LINE_BYTES + sizeof CUT_MARK)
 /* The end of a log that is searched for the cause of an exit. The stacks of all threads may follow a panic.
  */
 #define ENDING_BYTES (256 << 10)
@@ -48,6 +49,7 @@ bool panic_names_only_signal(const char *line);
 struct log_ending {
   char line[PANIC_LINE_SIZE]; /* Empty if the process logged nothing */
   bool is_panic;              /* The line reports a panic, a failed assertion or a fatal signal. */
+  size_t offset;              /* Of a panic's line in the text */
 };
 
 /* Returns at most ENDING_BYTES that end at the offset `to`, as a string for log_ending_in(). The caller frees

@@ -138,7 +138,7 @@ static int find_initial_value(const struct history *history, const struct check_
   if (!given)
     *initial = history_initial(history);
   else if (!jscan_skip(&json, initial) || !jscan_end(&json))
-    return error_set(error, ERR_BAD_INPUT, "the initial value is not valid JSON: %.40s", given);
+    return error_set(error, ERR_BAD_INPUT, "the initial value is not valid JSON: %s", shortened(given, 40));
   return 0;
 }
 

@@ -160,15 +160,16 @@ static size_t apply_results(const struct meaning *meaning, struct text empty, st
 
 static int reject(const struct verified_calls *read, const struct operation *operation, const char *fault,
                   struct error *error) {
-  return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %.40s of a %s: %s", operation->invoke_index,
-                   shown(operation->arguments->function.data), model_table[read->model].name, fault);
+  return error_set(error, ERR_BAD_INPUT, "index %" PRIu64 ": %s of a %s: %s", operation->invoke_index,
+                   shortened(shown(operation->arguments->function.data), 40), model_table[read->model].name,
+                   fault);
 }
 
 static int read_calls(const struct history *history, const struct meaning *meaning,
                       struct verified_calls *read, struct error *error) {
   if (!meaning->model && history->model.data)
-    return error_set(error, ERR_BAD_INPUT, "unknown model \"%.40s\"; the models are %s", history->model.data,
-                     model_names(false).text);
+    return error_set(error, ERR_BAD_INPUT, "unknown model \"%s\"; the models are %s",
+                     shortened(history->model.data, 40), model_names(false).text);
   if (!meaning->model)
     return error_set(error, ERR_BAD_INPUT, "no model has all of its operations; the models are %s",
                      model_names(false).text);

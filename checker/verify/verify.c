@@ -34,7 +34,7 @@ static bool refuse(struct certificate_check *check, uint64_t index, const char *
 static bool refuse(struct certificate_check *check, uint64_t index, const char *format, ...) {
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(check->verification->message, sizeof check->verification->message, format, arguments);
+  text_vformat(check->verification->message, sizeof check->verification->message, format, arguments);
   va_end(arguments);
   check->verification->accepted = false;
   check->verification->index = index;

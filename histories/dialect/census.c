@@ -203,7 +203,7 @@ static void __attribute__((format(printf, 2, 3))) object(struct history *history
   struct error objection;
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(objection.message, sizeof objection.message, format, arguments);
+  text_vformat(objection.message, sizeof objection.message, format, arguments);
   va_end(arguments);
   if (!history->objection)
     history->objection = history_copy_text(history, objection.message, strlen(objection.message)).data;

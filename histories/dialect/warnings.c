@@ -12,7 +12,7 @@ void warnings_add(struct warnings *warnings, enum warning_code code, const char 
   va_list arguments;
   assert(warning_kind_of(code)->code);
   va_start(arguments, format);
-  vsnprintf(warning.message, sizeof warning.message, format, arguments);
+  text_vformat(warning.message, sizeof warning.message, format, arguments);
   va_end(arguments);
   warnings->all = xrealloc(warnings->all, (warnings->count + 1) * sizeof *warnings->all);
   warnings->codes = xrealloc(warnings->codes, (warnings->count + 1) * sizeof *warnings->codes);

@@ -248,7 +248,7 @@ int foreign_defect(const char *name, struct text_place place, struct error *erro
   char problem[480];
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(problem, sizeof problem, format, arguments);
+  text_vformat(problem, sizeof problem, format, arguments);
   va_end(arguments);
   return error_set(error, ERR_BAD_INPUT,
                    "%s:%" PRIu32 ":%" PRIu32 ": %s; see docs/reference/history-formats.md for the formats",

@@ -368,7 +368,7 @@ int encode_json(struct bytes *out, const char *value, const char *what, struct e
   if (jscan_is_valid(copy, size))
     return 0;
   out->size = start;
-  return error_set(error, ERR_BAD_INPUT, "%s is not JSON: %.200s", what, value);
+  return error_set(error, ERR_BAD_INPUT, "%s is not JSON: %s", what, shortened(value, 200));
 }
 
 int encode_header(struct bytes *out, const char *model, const char *members, struct error *error) {
@@ -376,7 +376,8 @@ int encode_header(struct bytes *out, const char *model, const char *members, str
   int result = encode_json(&object, members ? members : "{}", "the header of a history", error);
   struct jscan json = jscan_make((const char *)object.data, object.size);
   if (result == 0 && jscan_peek(&json) != '{')
-    result = error_set(error, ERR_BAD_INPUT, "the header of a history is not a JSON object: %.200s", members);
+    result = error_set(error, ERR_BAD_INPUT, "the header of a history is not a JSON object: %s",
+                       shortened(members, 200));
   if (result == 0) {
     PUT(out, "{\"history\":1,\"model\":");
     encode_string(out, text_of(model));

@@ -104,10 +104,10 @@ static bool find_completion(struct parser *parser, struct parsed_line *line, enu
   if (arguments->kind == OPERATION_CALL)
     return parser_defect(parser,
                          "process %s completes %.*s, but its invocation (index %" PRIu64
-                         ") is %.40s; both lines of an operation must have the same \"f\"",
+                         ") is %s; both lines of an operation must have the same \"f\"",
                          process_text(line, name, sizeof name),
                          (int)(line->f.raw.size > 40 ? 40 : line->f.raw.size), line->f.raw.data,
-                         line->operation->invoke_index, arguments->function.data);
+                         line->operation->invoke_index, shortened(arguments->function.data, 40));
   return parser_defect(parser,
                        "process %s completes %s, but its invocation (index %" PRIu64
                        ") is %s; both lines of an operation must have the same \"f\"",

@@ -10,7 +10,7 @@ bool parser_defect(struct parser *parser, const char *format, ...) {
   char text[480];
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(text, sizeof text, format, arguments);
+  text_vformat(text, sizeof text, format, arguments);
   va_end(arguments);
   if (parser->places) {
     const struct text_place *place = &parser->places[parser->line_number - 1];

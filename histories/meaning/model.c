@@ -169,8 +169,9 @@ int meaning_refuse_function(const struct model_entry *model, const struct operat
   const int result = error_set(
       error, ERR_BAD_INPUT,
       "index %" PRIu64
-      ": the model %s has no function \"%.40s\"; its functions are %s; --function NAME=F reads a name as one of them",
-      operation->invoke_index, model->name, operation->arguments->function.data, (const char *)known.data);
+      ": the model %s has no function \"%s\"; its functions are %s; --function NAME=F reads a name as one of them",
+      operation->invoke_index, model->name, shortened(operation->arguments->function.data, 40),
+      (const char *)known.data);
   bytes_free(&known);
   return result;
 }
@@ -249,7 +250,8 @@ static int no_model(const struct history *history, const struct clues *clues, si
   for (size_t i = 0; i < history->count && what.size == 0; i++)
     if (!is_known(history->operations[i].arguments->function)) {
       operation = &history->operations[i];
-      bytes_append_format(&what, "no model has the function \"%.40s\"", operation->arguments->function.data);
+      bytes_append_format(&what, "no model has the function \"%s\"",
+                          shortened(operation->arguments->function.data, 40));
     }
   if (what.size == 0) {
     bytes_append_format(&what, "no model has all of ");
@@ -384,6 +386,6 @@ int settle_model(const struct history *history, struct meaning *meaning, struct 
   for (enum workload workload = 0; workload < WORKLOAD_COUNT; workload++)
     if (has_word(unsupported[workload].models, history->model))
       return refuse(workload, "", error);
-  return error_set(error, ERR_BAD_INPUT, "unknown model \"%.40s\"; the models are %s", history->model.data,
-                   model_names(false).text);
+  return error_set(error, ERR_BAD_INPUT, "unknown model \"%s\"; the models are %s",
+                   shortened(history->model.data, 40), model_names(false).text);
 }

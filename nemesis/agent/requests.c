@@ -323,11 +323,12 @@ int agent_execute(struct agent *agent, const json_t *request, json_t *answer, st
   if (strcmp(name, "hello") == 0)
     return hello(agent, request, answer, error);
   if (!agent->left.directory)
-    return error_set(error, ERR_BAD_INPUT, "the first request must be hello, not %.40s", name);
+    return error_set(error, ERR_BAD_INPUT, "the first request must be hello, not %s", shortened(name, 40));
   for (size_t i = 0; i < ARRAY_SIZE(requests); i++)
     if (strcmp(requests[i].name, name) == 0)
       return requests[i].handle(agent, request, answer, error);
-  return error_set(error, ERR_UNSUPPORTED, "this agent does not support the request '%.40s'", name);
+  return error_set(error, ERR_UNSUPPORTED, "this agent does not support the request '%s'",
+                   shortened(name, 40));
 }
 
 void agent_undo(struct agent *agent) {

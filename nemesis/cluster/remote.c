@@ -93,7 +93,7 @@ __attribute__((format(printf, 2, 3))) static void fail(struct remote *remote, co
   char what[200], last_line[300] = "";
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(what, sizeof what, format, arguments);
+  text_vformat(what, sizeof what, format, arguments);
   va_end(arguments);
   append_last_line(remote, last_line, sizeof last_line);
   remote->failed = true;
@@ -174,7 +174,7 @@ static json_t *take_answer(struct remote *remote) {
   for (char *line; !remote->failed && (line = next_line(remote, &size)) != NULL;) {
     json_t *object = line[0] == '{' ? json_loads(line, 0, NULL) : NULL;
     if (!object && remote->greeted)
-      fail(remote, "unexpected output from the agent: %.100s", line);
+      fail(remote, "unexpected output from the agent: %s", shortened(line, 100));
     bytes_consume(&remote->input, size);
     if (json_object_get(object, "id"))
       return object;

@@ -43,7 +43,8 @@ struct walk {
 
 static void copy_line(struct walk *walk, const char *line) {
   if (walk->panics++ < PANICS_MAX)
-    dprintf(walk->logs->pipe, LOGGED_PANIC "%.200s: %s\n", (const char *)walk->path.data + 1, line);
+    dprintf(walk->logs->pipe, LOGGED_PANIC "%s: %s\n", shortened((const char *)walk->path.data + 1, 200),
+            line);
 }
 
 static void on_panic(void *context, const struct panic *panic) {

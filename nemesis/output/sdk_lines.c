@@ -74,7 +74,7 @@ static char *string_of(struct text json) {
 }
 
 /* Long texts that differ only at their ends stay different. */
-static json_t *shortened(struct text text, int size) {
+static json_t *string_within(struct text text, int size) {
   struct bytes out = {0};
   if (text.size <= (size_t)size)
     bytes_append_format(&out, "%.*s", (int)text.size, text.data);
@@ -88,7 +88,7 @@ static json_t *shortened(struct text text, int size) {
 
 static json_t *short_string(struct text json) {
   char *text = string_of(json);
-  json_t *result = shortened(text_of(text), NAME_BYTES);
+  json_t *result = string_within(text_of(text), NAME_BYTES);
   free(text);
   return result;
 }
@@ -150,7 +150,7 @@ void sdk_lines_take(struct sdk_lines *lines, const char *client, struct text lin
       jscan_some_members(object, names, MEMBERS, found) ? kind_of(found) : SDK_UNREADABLE;
   if (kind == SDK_UNREADABLE) {
     if (is_complete && admit(lines, kind, line))
-      write_record(lines, client, json_pack("{s:o}", "unreadable", shortened(line, NAME_BYTES)));
+      write_record(lines, client, json_pack("{s:o}", "unreadable", string_within(line, NAME_BYTES)));
     return;
   }
   if (is(found[ID], "\"" CGO_PROPERTY "\"") || !admit(lines, kind, found[ID]))
@@ -162,5 +162,5 @@ void sdk_lines_take(struct sdk_lines *lines, const char *client, struct text lin
                 "type",
                 short_string(is_string(found[DISPLAY_TYPE]) ? found[DISPLAY_TYPE] : found[ASSERT_TYPE]),
                 "must_be_reached", is(found[MUST_HIT], "true"), "place", place_of(found[LOCATION]), "details",
-                has_details ? shortened(found[DETAILS], DETAILS_BYTES) : NULL));
+                has_details ? string_within(found[DETAILS], DETAILS_BYTES) : NULL));
 }

@@ -54,7 +54,7 @@ static int refuse_action(const char *word, struct error *error) {
   struct bytes names = {0};
   for (size_t i = 1; i < command_faults.count; i++)
     bytes_append_format(&names, "%s%s", i > 1 ? ", " : "", command_faults.faults[i].description.name);
-  error_set(error, ERR_BAD_INPUT, "unknown fault '%.60s'; the system's description has %s", word,
+  error_set(error, ERR_BAD_INPUT, "unknown fault '%s'; the system's description has %s", shortened(word, 60),
             names.data ? (const char *)names.data : "no line 'action NAME COMMAND'");
   bytes_free(&names);
   return ERR_BAD_INPUT;
@@ -85,8 +85,8 @@ int catalogue_select(const char *list, const struct fault **faults, size_t *coun
     word += strspn(word, " ");
     char *space = word + strcspn(word, " ");
     if (space[strspn(space, " ")] != '\0') {
-      status =
-          error_set(error, ERR_BAD_INPUT, "'%.60s' names several faults: separate them with commas", word);
+      status = error_set(error, ERR_BAD_INPUT, "'%s' names several faults: separate them with commas",
+                         shortened(word, 60));
       break;
     }
     *space = '\0';
@@ -112,9 +112,9 @@ int catalogue_select(const char *list, const struct fault **faults, size_t *coun
     name_families(&words);
     bytes_append_u8(&words, 0);
     status = error_set(error, ERR_BAD_INPUT,
-                       "unknown fault '%.60s'; expected %s, or a single fault (see assay nemesis "
+                       "unknown fault '%s'; expected %s, or a single fault (see assay nemesis "
                        "list)",
-                       word, (const char *)words.data);
+                       shortened(word, 60), (const char *)words.data);
     bytes_free(&words);
   }
   free(copy);

@@ -45,9 +45,9 @@ int fault_follow_ups_check(const char *list, struct error *error) {
     return status;
   return error_set(
       error, ERR_BAD_INPUT,
-      "--follow-up %.60s has no fault that can follow another: use clock, partition-one, or a kill, stop, "
+      "--follow-up %s has no fault that can follow another: use clock, partition-one, or a kill, stop, "
       "pause or power loss with -one or -all",
-      list);
+      shortened(list, 60));
 }
 
 void follow_ups_init(struct follow_ups *follow_ups, const char *list, uint64_t seed, int64_t scale_ns,

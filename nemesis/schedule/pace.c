@@ -39,9 +39,9 @@ static int parse(const char *text, struct pace *pace, struct error *error) {
   const size_t length = equals ? (size_t)(equals - text) : 0;
   if (length == 0 || length >= sizeof pace->faults || parse_time(equals + 1, &pace->every_ns) != 0)
     return error_set(error, ERR_BAD_INPUT,
-                     "invalid pace '%.80s': expected FAULTS=TIME, such as kill=20s, with a time "
+                     "invalid pace '%s': expected FAULTS=TIME, such as kill=20s, with a time "
                      "from 10ms to 24h",
-                     text);
+                     shortened(text, 80));
   memcpy(pace->faults, text, length);
   pace->faults[length] = '\0';
   return fault_list_check(pace->faults, error);

@@ -59,7 +59,7 @@ static void refuse_unknown(const struct facts *facts, struct error *error) {
   struct bytes names = {0};
   for (size_t i = 0; i < facts->roles.count; i++)
     bytes_append_format(&names, "%s%s", i == 0 ? "its roles are " : ", ", facts->roles.names[i]);
-  error_set(error, ERR_UNSUPPORTED, "the system has no role '%.40s': %s", facts->role,
+  error_set(error, ERR_UNSUPPORTED, "the system has no role '%s': %s", shortened(facts->role, 40),
             names.data ? (const char *)names.data : "its description has no line 'role NAME'");
   bytes_free(&names);
 }
@@ -152,7 +152,7 @@ int catalogue_check_roles(const char *list, const struct facts *facts, struct er
     while (i < count && !suits(faults[i], facts, at + 1, &why))
       i++;
     if (i == count)
-      status = error_set(error, ERR_BAD_INPUT, "%.80s: %s", word, why.message);
+      status = error_set(error, ERR_BAD_INPUT, "%s: %s", shortened(word, 80), why.message);
   }
   free(copy);
   return status;

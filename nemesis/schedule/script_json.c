@@ -26,14 +26,14 @@ static int parse_error(const struct script_place *place, const char *format, ...
   char what[400], where[160];
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(what, sizeof what, format, arguments);
+  text_vformat(what, sizeof what, format, arguments);
   va_end(arguments);
   if (!place->file)
     return error_set(place->error, ERR_BAD_INPUT, "%s", what);
   if (place->number > 0)
-    snprintf(where, sizeof where, "%.120s: fault %zu", place->file, place->number);
+    snprintf(where, sizeof where, "%s: fault %zu", shortened(place->file, 120), place->number);
   else
-    snprintf(where, sizeof where, "%.140s", place->file);
+    snprintf(where, sizeof where, "%s", shortened(place->file, 140));
   return error_set(place->error, ERR_BAD_INPUT, "%s: %s", where, what);
 }
 
@@ -105,9 +105,8 @@ static int read_node(const struct script_place *place, const char *name, size_t 
   char *end = NULL;
   const unsigned long number = name && name[0] == 'n' ? strtoul(name + 1, &end, 10) : 0;
   if (!end || *end != '\0' || number < 1 || number > place->nodes + 1 || number > CLUSTER_NODES_MAX)
-    return parse_error(place,
-                       "unknown node '%.40s': expected n1 to n%zu, or n%zu for a node that joins later",
-                       name ? name : "?", place->nodes, place->nodes + 1);
+    return parse_error(place, "unknown node '%s': expected n1 to n%zu, or n%zu for a node that joins later",
+                       shortened(name ? name : "?", 40), place->nodes, place->nodes + 1);
   *node = number - 1;
   return 0;
 }
@@ -152,8 +151,8 @@ static int read_targets(const struct script_place *place, const json_t *value, s
   return parse_error(
       place,
       "targets must be a list of nodes, \"primary\", \"old-primary\", \"primary-side\", \"follower\", "
-      "\"any-follower\", \"any-voter\", \"minority\", \"half\", \"majority\", \"all\", \"last\" or \"stepper\", not \"%.40s\"",
-      json_string_value(value));
+      "\"any-follower\", \"any-voter\", \"minority\", \"half\", \"majority\", \"all\", \"last\" or \"stepper\", not \"%s\"",
+      shortened(json_string_value(value), 40));
 }
 
 /* -- Other members --------------------------------------------------------------------------------------- */
@@ -194,7 +193,7 @@ static int read_numbers(const struct script_place *place, const json_t *value, s
     return parse_error(place, "numbers must be an object of at most %d numbers", AIM_NUMBERS_MAX);
   json_object_foreach((json_t *)value, name, number) {
     if (!json_is_number(number) || !isfinite(json_number_value(number)) || strlen(name) >= NUMBER_NAME_SIZE)
-      return parse_error(place, "numbers.%.40s is not a valid numeric parameter", name);
+      return parse_error(place, "numbers.%s is not a valid numeric parameter", shortened(name, 40));
     snprintf(entry->number_names[entry->number_count], NUMBER_NAME_SIZE, "%s", name);
     entry->numbers[entry->number_count++] = json_number_value(number);
   }
@@ -300,9 +299,9 @@ static int read_member(const struct script_place *place, const char *member, con
     return 0;
   return parse_error(
       place,
-      "unknown member '%.40s'; expected fault, at_ms or on, after_ms, took_ms, for_ms, "
+      "unknown member '%s'; expected fault, at_ms or on, after_ms, took_ms, for_ms, "
       "until, targets, role, grudge, links, numbers, strength, primary, draw, optional, round, bounce, place, " FIRST_PLACE,
-      member);
+      shortened(member, 40));
 }
 
 static int check_strength(const struct script_place *place, const struct planned_fault *entry) {
@@ -339,7 +338,7 @@ static int parse_entry(const json_t *object, const char *name, size_t number, si
   }
   entry->fault = fault_named(fault, entry->whom, planned_fault_direction(entry));
   if (!entry->fault)
-    return parse_error(&place, "unknown fault '%.40s'; see %s", fault,
+    return parse_error(&place, "unknown fault '%s'; see %s", shortened(fault, 40),
                        text_begins(text_of(fault), text_of(ACTION)) ? "the lines 'action' of the description"
                                                                     : "assay nemesis list");
   entry->kind = entry->fault->kind;
@@ -392,8 +391,8 @@ static int check_root(const struct script_place *place, json_t *root) {
                          CLUSTER_NODES_MAX);
     if (!nodes && member[0] != '_' && strcmp(member, "schedule") != 0 && strcmp(member, "faults") != 0)
       return parse_error(
-          place, "unknown member '%.40s'; expected schedule, nodes, faults, or a comment that begins with _",
-          shown(member));
+          place, "unknown member '%s'; expected schedule, nodes, faults, or a comment that begins with _",
+          shortened(shown(member), 40));
   }
   return 0;
 }
@@ -419,7 +418,8 @@ int script_read(const char *text, size_t size, const char *name, size_t *nodes, 
   const size_t mark = text_mark_size(text_make(text, size));
   json_t *root = json_loadb(text + mark, size - mark, JSON_REJECT_DUPLICATES, &where);
   if (!root)
-    return parse_error(&place, "line %d, column %d: %.200s", where.line, where.column, where.text);
+    return parse_error(&place, "line %d, column %d: %s", where.line, where.column,
+                       shortened(where.text, 200));
   if (stored_upgrade(json_object_get(root, "plan") ? STORED_PLAN : STORED_SCHEDULE, name, root, error) != 0) {
     json_decref(root);
     return ERR_BAD_INPUT;

@@ -132,8 +132,8 @@ static void on_answer(void *context, const struct etcd_answer *answered) {
   }
   const struct text text = answered->error_text;
   char error[200];
-  snprintf(error, sizeof error, "%s%s%.*s", answered->error, text.size > 0 ? ": " : "", (int)text.size,
-           text.size > 0 ? text.data : "");
+  text_format(error, sizeof error, "%s%s%.*s", answered->error, text.size > 0 ? ": " : "", (int)text.size,
+              text.size > 0 ? text.data : "");
   question_lose(question, error);
 }
 

@@ -188,8 +188,8 @@ static int pin(const struct system_description *system, const struct system_role
     error_set(error, ERR_NOT_FOUND, "%s/system:%d: the image is empty: set %s", system->directory,
               own->image_line, own->image);
   else if (problem)
-    error_set(error, ERR_NOT_FOUND, "%s/system:%d: the image %.200s %s; run: %s", system->directory,
-              own->image_line, source.reference, problem, (const char *)remedy.data);
+    error_set(error, ERR_NOT_FOUND, "%s/system:%d: the image %s %s; run: %s", system->directory,
+              own->image_line, shortened(source.reference, 200), problem, (const char *)remedy.data);
   else
     setenv(variable_of(system, group, old).name, digest, 1);
   if (!problem && *source.path && !*source.stamp)

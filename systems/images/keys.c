@@ -63,8 +63,8 @@ static int take_volume(const struct description_source *source, int line, struct
       (volume.kind == VOLUME_NAMED && !description_matches(volume.source, "^" NAME "$")))
     status = SOURCE_REFUSE(
         source, line,
-        "volume takes one of /PATH, NAME:/PATH, ./FILES:/PATH and tmpfs:/PATH, without variables, not '%.100s'",
-        value);
+        "volume takes one of /PATH, NAME:/PATH, ./FILES:/PATH and tmpfs:/PATH, without variables, not '%s'",
+        shortened(value, 100));
   else
     add_volume(container, volume);
   free(path);
@@ -111,7 +111,7 @@ int container_take(const struct description_source *source, int line, struct sys
   char *const whole[] = {(char *)value, NULL};
   for (char *const *word = form->text ? whole : form->words->items; *word; word++)
     if (!description_matches(*word, form->pattern))
-      return SOURCE_REFUSE(source, line, "%s must be %s, not '%.60s'", key, form->usage, *word);
+      return SOURCE_REFUSE(source, line, "%s must be %s, not '%s'", key, form->usage, shortened(*word, 60));
   return 0;
 }
 
@@ -172,7 +172,8 @@ static int take_host_user(const struct description_source *source, struct system
   if (own->image || !own->user)
     return 0;
   if (!description_matches(own->user, "^(root|unprivileged)$"))
-    return SOURCE_REFUSE(source, own->user_line, "user must be root or unprivileged, not '%.60s'", own->user);
+    return SOURCE_REFUSE(source, own->user_line, "user must be root or unprivileged, not '%s'",
+                         shortened(own->user, 60));
   if (*first_line != 0 && *first_line != own->user_line)
     return SOURCE_REFUSE(source, own->user_line, "duplicate key user, first given in line %d", *first_line);
   *first_line = own->user_line;
@@ -259,8 +260,8 @@ static int check_group(const struct description_source *source, const struct sys
                          own->after_line ? "after" : "volume");
   for (size_t i = 0; i < own->after.count; i++)
     if (!system_find_group(system, own->after.items[i]))
-      return SOURCE_REFUSE(source, own->after_line, "after names '%.60s', but there is no such role or task",
-                           own->after.items[i]);
+      return SOURCE_REFUSE(source, own->after_line, "after names '%s', but there is no such role or task",
+                           shortened(own->after.items[i], 60));
   if (waits_for(system, group, group,
                 (const struct system_role * [SYSTEM_NODES_MAX + SYSTEM_TASKS_MAX + 1]){0}))
     return SOURCE_REFUSE(source, own->after_line, "after makes %s wait for itself", group->name);

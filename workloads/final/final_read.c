@@ -331,7 +331,7 @@ static void end_probe(struct client_process *process) {
 static void record_error(struct node_progress *node, const struct arguments *args, struct text error) {
   char operation[PATH_CAPACITY + 32];
   arguments_print(args, operation, sizeof operation);
-  snprintf(node->error, sizeof node->error, "%s: %.*s", operation, (int)error.size, error.data);
+  text_format(node->error, sizeof node->error, "%s: %.*s", operation, (int)error.size, error.data);
 }
 
 static struct text error_of(const struct client_session *session, const struct reply *reply) {

@@ -54,7 +54,7 @@ void tally_count(struct tally *tally, const struct arguments *args, const struct
     const struct text error =
         reply->answer.value.data ? reply->answer.value : text_of(answer_name(reply->answer.code));
     counts->failed++;
-    snprintf(counts->error, sizeof counts->error, "%.*s", (int)error.size, error.data);
+    text_format(counts->error, sizeof counts->error, "%.*s", (int)error.size, error.data);
   }
 }
 

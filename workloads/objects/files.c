@@ -79,8 +79,8 @@ int mounts_leave_out(enum mount_workload workload, const char *name, unsigned *u
   if (parts == 0)
     return error_set(
         error, ERR_BAD_INPUT,
-        "--leave-out: unknown function '%.60s'; the model posix has %s; a mount also has " MOUNT_PART_NAMES,
-        shown(name), workload_posix.workload.description.summary);
+        "--leave-out: unknown function '%s'; the model posix has %s; a mount also has " MOUNT_PART_NAMES,
+        shortened(shown(name), 60), workload_posix.workload.description.summary);
   if (workload == MOUNT_POSIX || parts >= PART_FCNTL)
     *unsupported |= parts;
   /* The final read cannot use readdir, which is not possible at every moment. */

@@ -163,8 +163,8 @@ int lists_leave_out(const struct workload *workload, const char *name, struct by
     }
   }
   error_set(error, ERR_BAD_INPUT,
-            "--leave-out %.60s: the model %s needs its transactions of one step, and can leave out %s",
-            shown(name), workload->description.name, (const char *)known.data);
+            "--leave-out %s: the model %s needs its transactions of one step, and can leave out %s",
+            shortened(shown(name), 60), workload->description.name, (const char *)known.data);
   bytes_free(&known);
   return ERR_BAD_INPUT;
 }

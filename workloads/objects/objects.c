@@ -312,12 +312,12 @@ int workload_leave_out(const struct workload *workload, const char *function, un
   if (workload == &workload_chosen.workload)
     return error_set(
         error, ERR_BAD_INPUT,
-        "--leave-out %.60s: the client chooses the calls of this model; omit the flag, and change the client",
-        shown(function));
+        "--leave-out %s: the client chooses the calls of this model; omit the flag, and change the client",
+        shortened(shown(function), 60));
   if (index < 0)
-    return error_set(error, ERR_BAD_INPUT, "--leave-out: unknown function '%.60s'; the model %s has %s%s",
-                     shown(function), workload->description.name, workload->description.summary,
-                     is_s3 ? ", and the variants " S3_VARIANTS : "");
+    return error_set(error, ERR_BAD_INPUT, "--leave-out: unknown function '%s'; the model %s has %s%s",
+                     shortened(shown(function), 60), workload->description.name,
+                     workload->description.summary, is_s3 ? ", and the variants " S3_VARIANTS : "");
   *unsupported |= 1u << index;
   bool can_read = false;
   for (int i = 0; all[i].name; i++)

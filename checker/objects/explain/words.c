@@ -15,9 +15,9 @@ void reason_append(struct reason *reason, const char *format, ...) {
   char text[400];
   va_list list;
   va_start(list, format);
-  const int size = vsnprintf(text, sizeof text, format, list);
+  text_vformat(text, sizeof text, format, list);
   va_end(list);
-  bytes_append(&reason->text, text, (size_t)size < sizeof text ? (size_t)size : sizeof text - 1);
+  bytes_append(&reason->text, text, strlen(text));
 }
 
 static void append_text(struct reason *reason, const char *before, struct text text) {

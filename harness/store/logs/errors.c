@@ -110,7 +110,7 @@ static void take_match(struct log_lines *log, size_t match, json_t *node) {
   mask_text(log->line, strlen(log->line), MASK_LOG);
   const struct log_message words = log_words_of(log->line + match);
   struct bytes text = {0};
-  snprintf(line, sizeof line, "%s", log->line);
+  text_copy(line, sizeof line, text_of(log->line));
   if (!json_object_get(node, "line"))
     json_object_update_new(
         node, json_pack("{s:o, s:[], s:{}}", "line", document_text(line), "messages", "details"));
@@ -118,7 +118,7 @@ static void take_match(struct log_lines *log, size_t match, json_t *node) {
   bytes_append_format(&text, "%s", log->line);
   append_cause(log, &text);
   mask_text(text.data, text.size, MASK_LOG);
-  snprintf(line, sizeof line, "%s", (const char *)text.data);
+  text_copy(line, sizeof line, text_of_bytes(&text));
   add_error(node, line, as_json(log_message_of((const char *)text.data, match)), as_json(words));
   bytes_free(&text);
 }

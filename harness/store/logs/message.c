@@ -3,8 +3,9 @@
 #include <ctype.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "base/base.h"
+#include "base/process/panics.h"
 #include "base/secrets/secrets.h"
 #include "histories/histories.h"
 
@@ -162,11 +163,17 @@ static size_t header_size(const char *at, const char *match) {
 
 struct log_message log_message_of(const char *line, size_t match) {
   assert(match <= strlen(line));
+  /* Stored classes come from lines that were cut without a mark. */
+  const bool is_cut = strlen(line) == PANIC_LINE_SIZE - 1 && strcmp(line + PANIC_LINE_BYTES, CUT_MARK) == 0;
+  char *whole = xstrdup(line);
+  if (is_cut && match <= PANIC_LINE_BYTES)
+    whole[PANIC_LINE_BYTES] = '\0';
   struct reading reading = {0};
-  for (const char *at = line; *at;) {
-    const size_t header = reading.words.size == 0 ? header_size(at, line + match) : 0;
-    at += header ?: take_field(&reading, at, line + match) ?: take_word(&reading, at);
+  for (const char *at = whole; *at;) {
+    const size_t header = reading.words.size == 0 ? header_size(at, whole + match) : 0;
+    at += header ?: take_field(&reading, at, whole + match) ?: take_word(&reading, at);
   }
+  free(whole);
   struct log_message message = {{0}};
   const char *words = (const char *)reading.words.data;
   size_t size = reading.words.size;

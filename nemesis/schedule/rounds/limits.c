@@ -145,8 +145,8 @@ int round_plan_check(const struct round_plan *plan, const char *list, const stru
     round_append(&plan->rounds[i], &text);
     if (strstr(obstacle, "faults"))
       error_set(error, ERR_BAD_INPUT,
-                "--rounds: '%s' %s (%.200s); change --nemesis, or `faults` in the description",
-                (const char *)text.data, obstacle, shown(list));
+                "--rounds: '%s' %s (%s); change --nemesis, or `faults` in the description",
+                (const char *)text.data, obstacle, shortened(shown(list), 200));
     else
       error_set(error, ERR_BAD_INPUT, "--rounds: '%s' %s", (const char *)text.data, obstacle);
     bytes_free(&text);

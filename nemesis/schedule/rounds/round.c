@@ -53,8 +53,8 @@ static int parse_time(const char *text, int64_t *time_ns, struct error *error) {
 static int parse_delay(const char *setting, const char *text, int64_t *delay_ns, struct error *error) {
   const int status = parse_time(text, delay_ns, error);
   if (status == 0 && *delay_ns > DELAY_MAX_NS)
-    return error_set(error, ERR_BAD_INPUT, "--rounds: '%.60s' is more than 10 s; give the unit, as in 300ms",
-                     shown(setting));
+    return error_set(error, ERR_BAD_INPUT, "--rounds: '%s' is more than 10 s; give the unit, as in 300ms",
+                     shortened(shown(setting), 60));
   return status;
 }
 
@@ -62,8 +62,8 @@ static int refuse_word(const char *round, const char *word, struct error *error)
   struct bytes known = {0};
   for (enum round_word i = 0; i < ROUND_WORDS; i++)
     bytes_append_format(&known, "%s, ", round_words[i].text);
-  error_set(error, ERR_BAD_INPUT, "--rounds: unknown word '%.30s' in '%.60s'; expected %sor a time",
-            shown(word), shown(round), (const char *)known.data);
+  error_set(error, ERR_BAD_INPUT, "--rounds: unknown word '%s' in '%s'; expected %sor a time",
+            shortened(shown(word), 30), shortened(shown(round), 60), (const char *)known.data);
   bytes_free(&known);
   return ERR_BAD_INPUT;
 }
@@ -78,8 +78,8 @@ static int parse_word(const char *text, const char *word, struct round *round, s
   const enum round_parameter parameter = is_time ? ROUND_END : round_words[found].parameter;
   if (round->of[parameter] != NO_WORD || (parameter == ROUND_END && round->for_ns > 0))
     return error_set(error, ERR_BAD_INPUT,
-                     "--rounds: '%.30s' contradicts an earlier word in '%.60s'; separate rounds with commas",
-                     shown(word), shown(text));
+                     "--rounds: '%s' contradicts an earlier word in '%s'; separate rounds with commas",
+                     shortened(shown(word), 30), shortened(shown(text), 60));
   round->of[parameter] = found;
   return is_time ? parse_time(word, &round->for_ns, error) : 0;
 }
@@ -107,7 +107,8 @@ static int parse_round(const char *text, struct round *round, struct error *erro
   if (status != 0)
     return status;
   if (contradiction_of(round))
-    return error_set(error, ERR_BAD_INPUT, "--rounds: '%.60s' %s", shown(text), contradiction_of(round));
+    return error_set(error, ERR_BAD_INPUT, "--rounds: '%s' %s", shortened(shown(text), 60),
+                     contradiction_of(round));
   if (round_has_leaver(round) && round->of[ROUND_WIDTH] == NO_WORD)
     round->of[ROUND_WIDTH] = WIDTH_ONE;
   if (round->of[ROUND_BOUNCE] == NO_WORD)
@@ -127,8 +128,8 @@ static int parse_setting(const char *text, struct round_plan *plan, struct error
   if (!text_equal(name, text_of("role")) || value[0] == '\0' || strlen(value) >= sizeof plan->role)
     return error_set(
         error, ERR_BAD_INPUT,
-        "--rounds: '%.60s' is not a setting; expected slow-disks=TIME, slow-links=TIME or role=NAME",
-        shown(text));
+        "--rounds: '%s' is not a setting; expected slow-disks=TIME, slow-links=TIME or role=NAME",
+        shortened(shown(text), 60));
   memcpy(plan->role, value, strlen(value) + 1);
   return 0;
 }

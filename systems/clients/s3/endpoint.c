@@ -87,8 +87,8 @@ static int take_variables(struct s3_endpoint *endpoint, struct error *error) {
     *variables[i].target = value;
   }
   if (endpoint->uses_tls && endpoint->ca_bundle && access(endpoint->ca_bundle, R_OK) != 0)
-    return error_set_errno(error, ERR_BAD_INPUT, "cannot read %.300s, which AWS_CA_BUNDLE names",
-                           endpoint->ca_bundle);
+    return error_set_errno(error, ERR_BAD_INPUT, "cannot read %s, which AWS_CA_BUNDLE names",
+                           shortened(endpoint->ca_bundle, 300));
   if (!endpoint->key_id != !endpoint->secret)
     return error_set(error, ERR_BAD_INPUT,
                      "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set both");

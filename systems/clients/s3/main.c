@@ -89,7 +89,8 @@ static int run(const char *action, const char *url, const char *number, struct e
     return error_set(error, ERR_BAD_INPUT, "the action must be remove, client, setup, probe or guard");
   const char *bodies = getenv("S3_BODIES") ?: "";
   if (bodies[0] != '\0' && strcmp(bodies, "mixed") != 0 && strcmp(bodies, "small") != 0)
-    return error_set(error, ERR_BAD_INPUT, "S3_BODIES must be mixed or small, not '%.40s'", shown(bodies));
+    return error_set(error, ERR_BAD_INPUT, "S3_BODIES must be mixed or small, not '%s'",
+                     shortened(shown(bodies), 40));
   struct s3_endpoint endpoint;
   struct job job = {url, number, strcmp(bodies, "small") != 0, {.endpoint = &endpoint}};
   const int status = s3_endpoint_make(url, number, &endpoint, error) ?: actions[chosen].run(&job, error);

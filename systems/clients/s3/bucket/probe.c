@@ -36,7 +36,7 @@ __attribute__((format(printf, 3, 4))) static void conclude(struct trial *trial, 
                                                            const char *format, ...) {
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(trial->message, sizeof trial->message, format, arguments);
+  text_vformat(trial->message, sizeof trial->message, format, arguments);
   va_end(arguments);
   trial->result = result;
 }
