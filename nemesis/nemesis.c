@@ -158,7 +158,7 @@ int nemesis_restart_dead(struct nemesis *nemesis, struct error *error) {
 
 void nemesis_revive(struct nemesis *nemesis) {
   struct error error = {0};
-  if (nemesis_restart_dead(nemesis, &error) != 0)
+  if (!nemesis->is_held && nemesis_restart_dead(nemesis, &error) != 0)
     log_warn("%s", error.message);
 }
 
@@ -329,6 +329,8 @@ static int64_t take_stall_ns(struct nemesis *nemesis) {
 }
 
 void nemesis_wait_for_turn(struct nemesis *nemesis) {
+  if (nemesis->is_held)
+    return;
   if (!uv_is_active((uv_handle_t *)&nemesis->timer)) /* Nothing was planned during an earlier stall. */
     take_stall_ns(nemesis);
   int64_t poll_ns = nemesis->upgrade.due_ns;
@@ -479,7 +481,7 @@ int nemesis_new(uv_loop_t *loop, struct cluster *cluster, const struct nemesis_o
 /* -- Cluster state reported by the caller ---------------------------------------------------------------- */
 
 static void observe(struct nemesis *nemesis) {
-  if (!nemesis->started || nemesis->stopping)
+  if (!nemesis->started || nemesis->is_held || nemesis->stopping)
     return;
   schedule_observe(&nemesis->schedule, &nemesis->seen, time_monotonic_ns());
   nemesis_continue_overtime(nemesis);
@@ -687,6 +689,12 @@ void nemesis_start(struct nemesis *nemesis) {
     round_player_begin(&nemesis->rounds, &nemesis->schedule, time_monotonic_ns());
   upgrade_begin(nemesis);
   observe(nemesis);
+}
+
+void nemesis_hold(struct nemesis *nemesis) {
+  nemesis->is_held = true;
+  if (!nemesis->stopping) /* The last heals have begun, and the run waits for them. */
+    uv_timer_stop(&nemesis->timer);
 }
 
 void nemesis_free(struct nemesis *nemesis) {

@@ -256,6 +256,9 @@ void process_describe_end(int wait_status, char *out, size_t size);
 /* Returns the reason why the node's host is unreachable, or NULL if it is reachable. */
 const char *cluster_node_lost(const struct cluster *cluster, size_t node);
 pid_t cluster_node_pid(const struct cluster *cluster, size_t node);
+/* Returns the command line of a shell command that inspects a node. It has the variables of an action, and
+ * runs as this process's user. */
+struct words cluster_inspection_command(const struct cluster *cluster, size_t node, const char *command);
 /* Sets the callback, which may be NULL, that is called when a node crashes or its host becomes unreachable.
  * Any exit that the cluster did not request counts as a crash. */
 void cluster_watch(struct cluster *cluster, void (*died)(void *context, size_t node), void *context);
@@ -475,6 +478,8 @@ void nemesis_start(struct nemesis *nemesis);
 /* Starts or resumes every node that is not running, unless an active fault keeps it down or it is meant to
  * stay down. May also be called after nemesis_stop(). */
 void nemesis_revive(struct nemesis *nemesis);
+/* Leaves the active faults and the nodes as they are, until nemesis_stop(). */
+void nemesis_hold(struct nemesis *nemesis);
 /* Ends the random faults as soon as they have done what was asked (schedule/overtime.h). Emits {"event":
  * "overtime", "reason": …} for each reason to go on, and then {"event": "finished"}. Call nemesis_stop()
  * after that, or earlier to give up. */

@@ -53,7 +53,7 @@ struct nemesis {
   void (*event)(void *context, const char *json);
   void *event_context;
   int64_t waiting_reported_ns; /* Time of the last "awaiting-clocks" event. */
-  bool started, stopping, abandons_clocks, synced_start;
+  bool started, is_held, stopping, abandons_clocks, synced_start;
   int64_t ticked_ns; /* When the table of places last learnt of progress */
   void (*healed)(void *context, int status, const struct error *error);
   void *healed_context;

@@ -45,6 +45,7 @@ static void name_keys(struct reading *reading, struct system_description *system
       {{"refusals", FLAG_STRING, &reading->refusals}, .syntax = VALUE_LIST},
       {{"setup", FLAG_STRING, &system->setup, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
       {{"version", FLAG_STRING, &system->version, NULL, NULL, 0, 0}, .syntax = VALUE_COMMAND},
+      {{"stacks", FLAG_STRING, &system->stacks}, .syntax = VALUE_COMMAND},
       {{"action", FLAG_STRING}, .syntax = VALUE_COMMAND, .repeats = true},
       {{"undo", FLAG_STRING}, .syntax = VALUE_COMMAND, .repeats = true},
       {{"add-member", FLAG_STRING, &system->add_member}, .syntax = VALUE_COMMAND},
@@ -129,9 +130,9 @@ static int refuse_key(const struct reading *reading, const char *name, int line)
   }
   char *known = list_words(names, reading->source.key_count);
   if (guess.nearest)
-    REFUSE(reading, line, "unknown key '%.60s'; did you mean '%s'?", name, guess.nearest);
+    REFUSE(reading, line, "unknown key '%s'; did you mean '%s'?", shortened(name, 60), guess.nearest);
   else
-    REFUSE(reading, line, "unknown key '%.60s': a line must begin with %s", name, known);
+    REFUSE(reading, line, "unknown key '%s': a line must begin with %s", shortened(name, 60), known);
   free(known);
   return ERR_BAD_INPUT;
 }
@@ -168,8 +169,8 @@ static int take(void *context, const struct description_key *key, const char *va
   if (container_has_key(name))
     return container_take(&reading->source, line, &reading->group->container, name, value);
   if (key->choices[0] && strcmp(value, key->choices[0]) != 0 && strcmp(value, key->choices[1]) != 0)
-    return REFUSE(reading, line, "%s must be %s or %s, not '%.60s'", name, key->choices[0], key->choices[1],
-                  value);
+    return REFUSE(reading, line, "%s must be %s or %s, not '%s'", name, key->choices[0], key->choices[1],
+                  shortened(value, 60));
   if (flag_assign(&key->flag, value, &why) != 0)
     return REFUSE(reading, line, "%s", why.message + strlen("--"));
   if (key->flag.kind == FLAG_STRING)
@@ -192,7 +193,7 @@ static int check_word(const struct reading *reading, const char *key, const char
     return 0;
   const char *subject = strcmp(key, "client") == 0 ? "a built-in client" : key;
   char *known = list_words(words, count);
-  REFUSE(reading, line_of(reading, key), "%s must be %s, not '%.60s'", subject, known, word);
+  REFUSE(reading, line_of(reading, key), "%s must be %s, not '%s'", subject, known, shortened(word, 60));
   free(known);
   return ERR_BAD_INPUT;
 }
@@ -313,8 +314,9 @@ static int find_builtin(const struct reading *reading, struct system_description
 
 /* Parses the blank-separated words of the key `questions`. */
 static int check_questions(const struct reading *reading, struct system_description *system) {
-  static const char *const questions[] = {"primary", "transfer", "digest"};
-  bool *const flags[] = {&system->reports_primary, &system->can_transfer, &system->reports_digest};
+  static const char *const questions[] = {"primary", "transfer", "digest", "dump"};
+  bool *const flags[] = {&system->reports_primary, &system->can_transfer, &system->reports_digest,
+                         &system->reports_dump};
   char *words = xstrdup(reading->questions), *state = NULL;
   int status = 0;
   for (const char *word = strtok_r(words, " \t", &state); word && status == 0;
@@ -324,6 +326,9 @@ static int check_questions(const struct reading *reading, struct system_descript
       *flags[i] = *flags[i] || strcmp(questions[i], word) == 0;
   }
   free(words);
+  if (status == 0 && system->reports_dump && !system->reports_digest)
+    return REFUSE(reading, line_of(reading, "questions"),
+                  "questions has dump without digest, which finds the replicas that differ: add digest");
   return status == 0 && system->can_transfer && !system->reports_primary
              ? REFUSE(reading, line_of(reading, "questions"),
                       "questions has transfer without primary, which is needed to verify "
@@ -381,8 +386,8 @@ static int check_external(const struct reading *reading, struct system_descripti
   description_split(reading->external, &system->addresses);
   for (size_t i = 0; i < system->addresses.count; i++)
     if (!is_address(system->addresses.items[i]))
-      return REFUSE(reading, line, "external takes yes, or HOST:PORT of each node, not '%.60s'",
-                    system->addresses.items[i]);
+      return REFUSE(reading, line, "external takes yes, or HOST:PORT of each node, not '%s'",
+                    shortened(system->addresses.items[i], 60));
   if (system->addresses.count > SYSTEM_NODES_MAX)
     return REFUSE(reading, line, "a cluster has at most %d nodes", SYSTEM_NODES_MAX);
   if (line_of(reading, "nodes") != 0 && system->nodes != (int64_t)system->addresses.count)
@@ -425,15 +430,16 @@ static void separate_by_commas(char *names) {
 static int check_faults(const struct reading *reading, struct system_description *system) {
   if (description_matches(system->faults, "[^, \t][ \t]+[^, \t]"))
     return REFUSE(reading, system->faults_line,
-                  "faults takes names with commas between them, such as pause,kill, not '%.60s'",
-                  system->faults);
+                  "faults takes names with commas between them, such as pause,kill, not '%s'",
+                  shortened(system->faults, 60));
   int status = 0;
   for (const char *at = system->faults; status == 0 && (at = strchr(at, '@')); at++) {
     char *role = xstrdup(at + 1);
     role[strcspn(role, BLANKS ",")] = '\0';
     if (!find_role(system, role))
-      status = REFUSE(reading, system->faults_line,
-                      "faults names the role '%.60s', but there is no line 'role %.60s'", role, role);
+      status =
+          REFUSE(reading, system->faults_line, "faults names the role '%s', but there is no line 'role %s'",
+                 shortened(role, 60), shortened(role, 60));
     free(role);
   }
   return status;
@@ -444,8 +450,8 @@ static int check_corrupt(const struct reading *reading, const char *globs) {
     return 0;
   return REFUSE(
       reading, line_of(reading, "corrupt"),
-      "corrupt takes patterns relative to $DATA with spaces between them, such as 'wal/*.log snapshots', not '%.60s'",
-      globs);
+      "corrupt takes patterns relative to $DATA with spaces between them, such as 'wal/*.log snapshots', not '%s'",
+      shortened(globs, 60));
 }
 
 static int check_retention(const struct reading *reading, struct system_description *system) {
@@ -579,7 +585,7 @@ void system_free(struct system_description *system) {
                          system->model,      system->snapshots,     system->faults,        system->corrupt,
                          system->log_errors, system->bootstrap,     system->consistency,   system->probe,
                          system->version,    system->add_member,    system->remove_member, system->allow,
-                         system->require,    system->model_command, system->check};
+                         system->require,    system->model_command, system->check,         system->stacks};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     free(texts[i]);
   for (size_t i = 0; i < system->role_count; i++)

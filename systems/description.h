@@ -99,6 +99,7 @@ struct system_description {
   size_t task_count;
   char *setup;   /* command to run once after all nodes have started, or NULL */
   char *version; /* command that prints the system's version, or NULL */
+  char *stacks;  /* command that prints the stacks of the process $PID, or NULL */
   struct system_action actions[SYSTEM_ACTIONS_MAX];
   size_t action_count;
   char *add_member, *remove_member; /* both or neither is NULL */
@@ -149,6 +150,7 @@ struct system_description {
   bool can_transfer;    /* the client can request a leadership transfer; requires reports_primary */
   /* The client can report a digest of its node's data, which is equal on all up-to-date nodes. */
   bool reports_digest;
+  bool reports_dump; /* the client can report its node's data; requires reports_digest */
   struct system_traits traits;
   bool ours;        /* the reference master; only for its protocol, flags, files and name */
   bool file_system; /* the model is fs: clients run file-system workloads, not generic calls */

@@ -4,7 +4,7 @@
 
 #include "systems/syntax.h"
 
-#define KEYS_MAX 60
+#define KEYS_MAX 64
 #define ROLE_KEYS 6
 
 struct reading {

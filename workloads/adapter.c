@@ -126,8 +126,8 @@ static void note_outcome(struct adapter_node *node, const struct adapter_call *c
     node->error[0] = '\0';
   } else if (payload.data && (node->error[0] == '\0' || !text_equal(payload, text_of(NO_CLIENT)))) {
     const struct text path = call->args ? call->args->path : text_of(NULL);
-    snprintf(node->error, sizeof node->error, "%.*s%s%.*s", (int)payload.size, payload.data,
-             path.data ? " at " : "", (int)path.size, path.data ? path.data : "");
+    text_format(node->error, sizeof node->error, "%.*s%s%.*s", (int)payload.size, payload.data,
+                path.data ? " at " : "", (int)path.size, path.data ? path.data : "");
   }
 }
 
@@ -298,7 +298,8 @@ static void note_served(const struct adapter_program *program, bool served, cons
   if (adapter->served || now_ns < adapter->complain_ns)
     return;
   adapter->complain_ns = now_ns + COMPLAIN_NS;
-  fprintf(stderr, "no ok yet: the client of n%zu answered %.200s\n", program->node + 1, shown(line));
+  fprintf(stderr, "no ok yet: the client of n%zu answered %s\n", program->node + 1,
+          shortened(shown(line), 200));
 }
 
 static void take_builtin_members(const struct adapter_options *options,
@@ -340,8 +341,8 @@ static void on_line(struct child *child, const char *given) {
   }
   char why[600];
   mask_text(line, strlen(line), MASK_LOG);
-  snprintf(why, sizeof why, "the client of n%zu answered %.200s, but %.300s", program->node + 1, shown(line),
-           wrong);
+  snprintf(why, sizeof why, "the client of n%zu answered %s, but %s", program->node + 1,
+           shortened(shown(line), 200), shortened(wrong, 300));
   fprintf(stderr, "%s; it was killed\n", why);
   kill_program(program, "no-answer");
   report_broken(adapter, why);
@@ -408,7 +409,8 @@ static int start(struct adapter_program *program, struct error *error) {
   struct words command = system_client_command(options->system, script, options->addresses,
                                                options->address_count, program->node);
   free(script);
-  program->child = (struct child){.context = program, .line = on_line, .ended = on_ended};
+  program->child = (struct child){
+      .context = program, .line_limit = options->line_limit, .line = on_line, .ended = on_ended};
   program->started_ns = time_monotonic_ns();
   program->starts++;
   program->killed = program->answered = false;

@@ -38,6 +38,7 @@ struct adapter_options {
   size_t clients;     /* Number of logical clients. Each has at most one pending operation. */
   size_t per_program; /* Logical clients per program; 0 uses the description's value. */
   size_t preferred;   /* Index of the node that the first client connects to. */
+  size_t line_limit;  /* As in struct child */
   int64_t timeout_ns;
   int64_t live_within_ns; /* The time that the system has to recover; 0 if none applies. */
   /* Called once, from the loop, if a program cannot be started or sends an invalid response. None of its

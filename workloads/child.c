@@ -62,19 +62,20 @@ static void on_output(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     uv_close((uv_handle_t *)stream, handle_closed);
     return;
   }
+  size_t used = 0, searched = child->pending.size; /* The pending text has no line break. */
   child->pending.size += (size_t)size;
-  size_t used = 0;
   for (;;) {
     char *start = (char *)child->pending.data + used;
-    char *end = memchr(start, '\n', child->pending.size - used);
+    char *end = memchr(child->pending.data + searched, '\n', child->pending.size - searched);
     if (!end)
       break;
     *end = '\0';
     used += (size_t)(end - start) + 1;
+    searched = used;
     child->line(child, start);
   }
   bytes_consume(&child->pending, used);
-  if (child->pending.size > LINE_LIMIT) {
+  if (child->pending.size > (child->line_limit ?: LINE_LIMIT)) {
     child->killed_for_noise = true;
     bytes_clear(&child->pending);
     child_kill(child);

@@ -12,6 +12,7 @@ struct child {
   /* The owner sets these fields before child_start(). */
   char name[32]; /* For example "client-0". */
   void *context;
+  size_t line_limit; /* The child is killed if it prints a longer line. 0 stands for 1 MiB. */
   /* Called for each line of output, without the newline. */
   void (*line)(struct child *child, const char *text);
   void (*ended)(

@@ -93,7 +93,7 @@ static void explain_missing_result(char *const *words, int errors, struct error 
     struct bytes line = {0};
     for (char *const *word = words; *word; word++)
       bytes_append_format(&line, "%s%s", word == words ? "" : " ", *word);
-    error_set(error, ERR_IO, "%.500s ended without a result", (const char *)line.data);
+    error_set(error, ERR_IO, "%s ended without a result", shortened((const char *)line.data, 500));
     bytes_free(&line);
   }
   free(tail);

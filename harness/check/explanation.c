@@ -34,7 +34,7 @@ static void append(struct bytes *text, const char *format, ...) {
   char part[600];
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(part, sizeof part, format, arguments);
+  text_vformat(part, sizeof part, format, arguments);
   va_end(arguments);
   bytes_append(text, part, strlen(part));
 }
@@ -476,7 +476,7 @@ static bool describe_two_primaries(json_t *explanation, struct bytes *text,
   append(text, "split brain: n%" PRId32 " and n%" PRId32 " both served as primary", both[0].node,
          both[1].node);
   if (context->split.group) {
-    append(text, " of the group \"%.60s\"", context->split.group);
+    append(text, " of the group \"%s\"", shortened(context->split.group, 60));
     json_object_set_new(explanation, "group", json_string(context->split.group));
   }
   append_time(text, context, " from ", context->split.from_ns);

@@ -67,7 +67,7 @@ static void add_primaries(struct events *events, const struct explanation_contex
     if (past || primary->time_ns > context->to_ns)
       continue;
     if (primary->claim && primary->claim->group)
-      snprintf(text, sizeof text, "%s is primary of %.40s", primary->node, primary->claim->group);
+      snprintf(text, sizeof text, "%s is primary of %s", primary->node, shortened(primary->claim->group, 40));
     else if (term != 0)
       snprintf(text, sizeof text, "%s is primary of term %" PRIu64, primary->node, term);
     else

@@ -25,10 +25,11 @@ static int check_again(struct recheck *recheck, bool last, struct error *error) 
     document_print(
         json_pack("{s:s, s:o}", "event", "model-failed", "message", document_text(culprit.failure)));
   if (culprit.text[0] != '\0')
-    document_print(json_pack("{s:s, s:I, s:I, s:I, s:o}", "event", "violation", "time_ns",
+    document_print(json_pack("{s:s, s:I, s:I, s:I, s:o, s:i, s:s*}", "event", "violation", "time_ns",
                              (json_int_t)time_monotonic_ns(), "completed_ns",
                              (json_int_t)culprit.completed_ns, "process", (json_int_t)culprit.process,
-                             "operation", document_text(culprit.text)));
+                             "operation", document_text(culprit.text), "node", culprit.node, "request",
+                             culprit.request[0] ? as_utf8(culprit.request) : NULL));
   return status;
 }
 

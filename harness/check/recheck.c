@@ -1,4 +1,5 @@
 #include "harness/check/recheck.h"
+#include "histories/canonical.h"
 
 #include <fcntl.h>
 #include <pthread.h>
@@ -98,6 +99,24 @@ static bool has_grown(struct recheck *recheck) {
   return bytes > 0;
 }
 
+static void write_request(const struct operation *operation, char *out, size_t size) {
+  const struct arguments call = operation_arguments(operation);
+  struct bytes line = {0};
+  out[0] = '\0';
+  if (call.kind != OPERATION_CALL || !call_answers(&call))
+    return;
+  bytes_append_format(&line, "{\"f\":");
+  canonical_write_string(call.function, &line);
+  if (call.key.data)
+    bytes_append_format(&line, ",\"key\":%.*s", (int)call.key.size, call.key.data);
+  if (call.value.data)
+    bytes_append_format(&line, ",\"value\":%.*s", (int)call.value.size, call.value.data);
+  bytes_append_format(&line, "}");
+  if (line.size < size)
+    text_copy(out, size, text_of_bytes(&line));
+  bytes_free(&line);
+}
+
 static void find_culprit(const struct history *counterexample, struct culprit *culprit) {
   for (size_t i = 0; counterexample && i < counterexample->count; i++) {
     const struct operation *operation = &counterexample->operations[i];
@@ -105,6 +124,8 @@ static void find_culprit(const struct history *counterexample, struct culprit *c
       continue;
     culprit->completed_ns = operation->complete_time_ns;
     culprit->process = operation->process;
+    culprit->node = operation->node;
+    write_request(operation, culprit->request, sizeof culprit->request);
     operation_print(operation, culprit->text, sizeof culprit->text);
   }
 }
@@ -162,7 +183,7 @@ int recheck_look(struct recheck *recheck, bool last, struct culprit *culprit, st
   /* The final check runs when the nodes have stopped and freed their memory. It also reports a user's model
    * that fails, and can be repeated after a fix, which a failed run cannot. */
   if (status != ERR_BUDGET)
-    snprintf(culprit->failure, sizeof culprit->failure, "%s", error->message);
+    text_format(culprit->failure, sizeof culprit->failure, "%s", error->message);
   recheck->verdict = VERDICT_UNKNOWN;
   recheck->is_over = true;
   return 0;

@@ -25,7 +25,9 @@ struct recheck {
 /* The operation reported for a violation: the one in the counterexample that completed last. */
 struct culprit {
   int64_t completed_ns, process;
+  int32_t node;
   char text[600];
+  char request[600]; /* For a client, if the operation is a read that fits; otherwise "" */
   char failure[600]; /* Set instead if a user's model has failed, which ends the checks */
 };
 

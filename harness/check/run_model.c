@@ -78,8 +78,8 @@ static int take_model(const char *run, const json_t *test, bool trusts, struct r
     return error_set(
         error, ERR_BAD_INPUT,
         "nothing was executed, because the run is not marked as one that you made here. Check the model_command, the check_command and the variables in its test.json, "
-        "and the files in %.300s. Then add --trust, or name a program with --model-command or --check-command",
-        shell_word(model->directory));
+        "and the files in %s. Then add --trust, or name a program with --model-command or --check-command",
+        shortened(shell_word(model->directory), 300));
   model->command =
       (struct model_command){model->script, model->directory, document_integer(test, "model_timeout_ns", 0)};
   model->rules = (struct model_command){model->rules_script, model->directory};

@@ -13,6 +13,7 @@
 #include "harness/common/commands.h"
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
+#include "harness/judge/divergence/divergence.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/reader.h"
 #include "harness/store/store.h"
@@ -206,6 +207,10 @@ static int explain(void *context, struct error *error) {
     checked_print_good(&checked);
     print_other_violation(checked.run);
   }
+  char *differences = divergence_text(checked.run);
+  if (!settings->json && differences[0] != '\0')
+    printf("\n%s", differences);
+  free(differences);
   exit_code = verdict_exit_code(checked.result.verdict);
   checked_close(&checked);
   return exit_code;

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "checker/checker.h"
 #include "harness/campaign/replay/confirm.h"
 #include "harness/campaign/replay/tries.h"
 #include "harness/cli/run.h"
@@ -9,6 +10,7 @@
 #include "harness/common/document.h"
 #include "harness/common/help_texts.h"
 #include "harness/common/stops.h"
+#include "harness/common/words.h"
 #include "harness/judge/class.h"
 
 #define CONFIRM_TRIES 100
@@ -18,11 +20,26 @@ struct replay_settings {
   struct replay_request request;
   int64_t tries; /* 0 if not given */
   double risk;   /* 0 if not given */
-  bool json;
+  bool holds, json;
+  struct settings run; /* The target of `passed_flags` */
 };
 
-static void compare_with_original(const void *context, json_t *result, FILE *out) {
-  const struct replayed *replayed = context;
+/* The flags of `assay run` that only observe a run or change its length. */
+static const char *const passed_flags[] = {"time",          "final",         "live-within", "last-stop",
+                                           "stop-at-first", "online",        "pcap",        "link",
+                                           "time-budget",   "memory-budget", "no-compress"};
+
+static const struct settings nothing_given = {.final_ns = -1};
+
+struct single_try {
+  const struct replayed *replayed;
+  bool is_last; /* It was held or interrupted. */
+};
+
+static void compare_with_original(void *context, json_t *result, FILE *out) {
+  struct single_try *try = context;
+  const struct replayed *replayed = try->replayed;
+  try->is_last = document_boolean(result, "held", false) || document_boolean(result, "interrupted", false);
   if (!replayed->violation)
     return;
   const bool recurred = class_recurs(replayed->violation, result);
@@ -34,12 +51,49 @@ static void compare_with_original(const void *context, json_t *result, FILE *out
             shown(class_name(replayed->violation).text));
 }
 
-static int replay_once(const struct replayed *replayed, const struct replay_settings *settings) {
+/* Returns true if the online check can find the violation, or any one if there is none. */
+static bool is_seen_online(const struct replayed *replayed) {
+  const json_t *violation = replayed->violation;
+  if (document_is(replayed->parameters, "consistency", "sequential")) /* Most models have no such check. */
+    return false;
+  return !violation || class_check(violation) == CHECK_HISTORY || class_check(violation) == CHECK_FINAL_READ;
+}
+
+static struct hold hold_of(const struct replayed *replayed) {
+  const enum check check = replayed->violation ? class_check(replayed->violation) : CHECKS;
+  const bool at_history = is_seen_online(replayed);
+  const bool is_rule = anomaly_is_rule(document_string(replayed->violation, "anomaly", NULL));
+  const bool is_seen_by_runner = (check == CHECK_HISTORY && at_history && !is_rule) || check == CHECK_CRASH ||
+                                 check == CHECK_LIVENESS || check == CHECK_REPLICAS;
+  return (struct hold){true, at_history, .at_crash = check == CHECK_CRASH, .at_end = !is_seen_by_runner};
+}
+
+static int replay_once(struct single_try *try, const struct replay_settings *settings) {
+  const struct replayed *replayed = try->replayed;
+  const struct run_observer observer = {compare_with_original, try,
+                                        settings->holds ? hold_of(replayed) : (struct hold){}};
   struct words words =
       replayed_words(replayed, replayed_schedule(replayed), replayed_time_ns(replayed), settings->json);
-  const int exit_code = run_observed((int)words.count - 1, words.items + 1,
-                                     &(struct run_observer){compare_with_original, replayed});
+  if (observer.hold.at_history)
+    words_add(&words, "--online");
+  if (settings->run.verbose)
+    words_add(&words, "--verbose");
+  const int exit_code = run_observed((int)words.count - 1, words.items + 1, &observer);
   words_free(&words);
+  return exit_code;
+}
+
+/* With --hold, the tries run in this process, which has the terminal. */
+static int replay_here(const struct replayed *replayed, const struct replay_settings *settings) {
+  struct single_try try = {replayed};
+  int exit_code = replay_once(&try, settings);
+  for (int64_t count = 1; count < settings->tries && !try.is_last && exit_code <= EXIT_UNKNOWN; count++) {
+    fprintf(settings->json ? stderr : stdout, "\ntry %" PRId64 " of %" PRId64 "\n", count + 1,
+            settings->tries);
+    exit_code = replay_once(&try, settings);
+  }
+  if (settings->holds && !try.is_last && exit_code <= EXIT_UNKNOWN)
+    fprintf(stderr, "assay replay: no cluster was held; --tries N repeats the run until one is\n");
   return exit_code;
 }
 
@@ -95,14 +149,42 @@ static int replay_often(const struct replayed *replayed, const struct replay_set
   return exit_code;
 }
 
+/* Stores the flags of `passed_flags` in `out`, with `settings` as their target. */
+static void declare_passed_flags(struct settings *settings, struct flag out[ARRAY_SIZE(passed_flags)]) {
+  struct flag all[SETTINGS_FLAGS_MAX];
+  const size_t count = settings_flags(settings, all);
+  for (size_t i = 0; i < ARRAY_SIZE(passed_flags); i++) {
+    const struct flag *flag = flags_find(all, count, passed_flags[i]);
+    assert(flag);
+    out[i] = *flag;
+    out[i].help = "as for assay run (default: as recorded)";
+  }
+}
+
+static int check_flags(struct replay_settings *settings, struct error *error) {
+  struct replay_request *request = &settings->request;
+  const bool shortens_load = settings->run.time_ns != 0 || settings->run.final_ns >= 0;
+  request->changes_rate = shortens_load || settings->run.live_within_ns != 0;
+  if (settings->risk > 0 && !request->confirms)
+    return error_set(error, ERR_BAD_INPUT, "--risk needs --confirm");
+  if (request->confirms && shortens_load)
+    return error_set(
+        error, ERR_BAD_INPUT,
+        "--confirm relies on a rate that was measured with the recorded times: omit --time and --final");
+  if (settings->holds && (request->confirms || request->jobs))
+    return error_set(error, ERR_BAD_INPUT, "--hold keeps one cluster for you: omit --confirm and --jobs");
+  return 0;
+}
+
 static int replay(void *context, struct error *error) {
   struct replay_settings *settings = context;
   struct replayed replayed;
-  if (settings->risk > 0 && !settings->request.confirms)
-    return error_set(error, ERR_BAD_INPUT, "--risk needs --confirm");
-  int status = replayed_open(&settings->request, &replayed, error);
+  struct flag passed[ARRAY_SIZE(passed_flags)];
+  int status = check_flags(settings, error) ?: replayed_open(&settings->request, &replayed, error);
   if (status != 0)
     return status == ERR_NOT_FOUND ? ERR_BAD_INPUT : status;
+  declare_passed_flags(&settings->run, passed);
+  words_add_flags(&settings->request.flags, passed, ARRAY_SIZE(passed), &settings->run, &nothing_given);
   if (settings->request.confirms)
     status = confirm(&replayed,
                      &(struct confirm_settings){.tries_max = settings->tries ?: CONFIRM_TRIES,
@@ -110,19 +192,24 @@ static int replay(void *context, struct error *error) {
                                                 .json = settings->json},
                      error);
   else
-    status = settings->tries > 1 ? replay_often(&replayed, settings) : replay_once(&replayed, settings);
+    status = settings->tries > 1 && !settings->holds ? replay_often(&replayed, settings)
+                                                     : replay_here(&replayed, settings);
   replayed_close(&replayed);
+  words_free(&settings->request.flags);
   return status;
 }
 
 int replay_command(int argc, char **argv) {
-  struct replay_settings settings = {.request = {.program = "assay replay", .store = "store"}};
-  const struct flag flags[] = {
+  struct replay_settings settings = {.request = {.program = "assay replay", .store = "store"},
+                                     .run = nothing_given};
+  const struct flag own[] = {
       {"tries", FLAG_INT, &settings.tries, "N",
        "replay N times and store how often the violation recurred (default 1); with --confirm, at most N times (default 100)",
        1, TRIES_MAX},
       {"confirm", FLAG_BOOL, &settings.request.confirms, NULL,
        "replay until the violation recurs or is unlikely to remain", 0, 0},
+      {"hold", FLAG_BOOL, &settings.holds, NULL,
+       "keep the cluster running at the violation, for a client or a debugger, until Ctrl-C", 0, 0},
       {"risk", FLAG_DOUBLE, &settings.risk, "P",
        "the accepted probability that --confirm misses the bug (default 0.01)", 1e-9, 0.5},
       {"schedule", FLAG_STRING, &settings.request.schedule, "FILE",
@@ -135,8 +222,13 @@ int replay_command(int argc, char **argv) {
       SYSTEM_FLAG(&settings.request.system),
       TRUST_FLAG(&settings.request.trust),
       RUNS_FLAG(&settings.request.store),
+      {"verbose", FLAG_BOOL, &settings.run.verbose, NULL, "print the tables of a single try that passes", 0,
+       0},
       {"json", FLAG_BOOL, &settings.json, NULL, "print one JSON object as the last line", 0, 0},
   };
+  struct flag flags[ARRAY_SIZE(own) + ARRAY_SIZE(passed_flags)];
+  memcpy(flags, own, sizeof own);
+  declare_passed_flags(&settings.run, flags + ARRAY_SIZE(own));
   bool names_confirm = false; /* Parsing may fail before it reaches the flag. */
   for (int i = 1; i < argc; i++)
     names_confirm |= strcmp(argv[i], "--confirm") == 0;

@@ -10,6 +10,11 @@
 /* Starts a search, a series, a delegated run or a local run, and returns the exit code. `argv` is the command
  * line in its original order. */
 static int dispatch(const struct settings *settings, int argc, char **argv) {
+  if (settings->hold.is_on && settings->delegated) {
+    fprintf(stderr,
+            "assay replay: --hold needs the run on this machine: use the provider ssh instead of vagrant\n");
+    return EXIT_USAGE;
+  }
   if (settings->search_ns > 0)
     return search_for_findings(settings);
   if (settings->seeds)
@@ -36,6 +41,7 @@ int run_observed(int argc, char **argv, const struct run_observer *observer) {
   memcpy((void *)given, (void *)argv, (size_t)argc * sizeof *given);
   int exit_code = settings_parse(&settings, argc, argv);
   settings.observer = observer;
+  settings.hold = observer ? observer->hold : (struct hold){};
   if (exit_code < 0)
     exit_code = dispatch(&settings, argc, given);
   free((void *)given);

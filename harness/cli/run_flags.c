@@ -136,16 +136,15 @@ static int check_system(struct settings *s, struct error *error) {
   }
   if (s->given.workload && system->models.count > 1)
     return error_set(error, ERR_BAD_INPUT,
-                     "--workload: %s does not list the model '%.60s'; use one such as %s or %s", system->name,
-                     shown(s->workload), system->models.items[0], system->models.items[1]);
+                     "--workload: %s does not list the model '%s'; use one such as %s or %s", system->name,
+                     shortened(shown(s->workload), 60), system->models.items[0], system->models.items[1]);
   if (s->given.workload && system_has_transactions(system)) {
     system_use_workload(system, s->workload);
     return strcmp(system->model, s->workload) == 0
                ? 0
-               : error_set(
-                     error, ERR_BAD_INPUT,
-                     "--workload: transactions have no workload '%.60s'; use list-append or rw-register",
-                     shown(s->workload));
+               : error_set(error, ERR_BAD_INPUT,
+                           "--workload: transactions have no workload '%s'; use list-append or rw-register",
+                           shortened(shown(s->workload), 60));
   }
   if (s->given.workload)
     return error_set(
@@ -313,8 +312,8 @@ static int check_shard(struct settings *s, struct error *error) {
   s->shards = *slash == '/' ? strtoll(slash + 1, &end, 10) : 0;
   if (!end || *end != '\0' || s->shard < 1 || s->shard > s->shards || s->shards > SHARDS_MAX)
     return error_set(error, ERR_BAD_INPUT,
-                     "--shard must be K/N, with K from 1 to N and N up to %d, as in 2/4, not '%.60s'",
-                     SHARDS_MAX, shown(s->shard_name));
+                     "--shard must be K/N, with K from 1 to N and N up to %d, as in 2/4, not '%s'",
+                     SHARDS_MAX, shortened(shown(s->shard_name), 60));
   if (s->seeds && s->last_seed - s->first_seed + 1 < (uint64_t)s->shards)
     return error_set(error, ERR_BAD_INPUT,
                      "--seeds %s leaves some of the %" PRId64 " shards without a run: widen it", s->seeds,

@@ -9,11 +9,13 @@
 #include "harness/cluster/nemesis/availability.h"
 #include "harness/cluster/nemesis/control.h"
 #include "harness/cluster/node_operations.h"
+#include "harness/cluster/processes.h"
 #include "harness/cluster/reference/workers.h"
 #include "harness/cluster/reference/zookeeper.h"
-#include "harness/cluster/stacks.h"
+#include "harness/cluster/stacks/stacks.h"
 #include "harness/common/document.h"
 #include "harness/common/secure.h"
+#include "harness/store/logs/ending.h"
 #include "harness/store/store.h"
 
 #define LOG_LINES_SHOWN 10
@@ -30,6 +32,7 @@ struct owner {
   struct disk_watch *disk_watch;
   struct control *control; /* NULL if manual faults are not allowed */
   struct workers *workers; /* NULL if there are no workers */
+  char stacks_reason[100]; /* "" unless the nodes' stacks are saved at the end */
   bool ready, settled, injecting, healing, healed, ending, stopped, failed, refused;
 };
 
@@ -105,6 +108,7 @@ void owner_start_faults(struct owner *owner) {
     return;
   owner->injecting = true;
   nemesis_start(owner->nemesis);
+  emit(owner, json_pack("{s:s}", "event", "started"));
 }
 
 void owner_finish_faults(struct owner *owner) {
@@ -122,6 +126,33 @@ void owner_note_operations(struct owner *owner, uint64_t operations) {
 void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns) {
   if (number >= 1 && number <= cluster_size(owner->cluster))
     nemesis_note_write(owner->nemesis, number - 1, invoked_ns);
+}
+
+void owner_hold(struct owner *owner) {
+  nemesis_hold(owner->nemesis);
+}
+
+void owner_report_processes(struct owner *owner) {
+  const bool is_remote = owner->options.cluster->provider == PROVIDER_SSH;
+  json_t *nodes = json_array();
+  for (size_t i = 0; i < cluster_size(owner->cluster); i++) {
+    const struct processes found = processes_below(is_remote ? 0 : cluster_node_pid(owner->cluster, i));
+    json_t *processes = json_array();
+    for (const pid_t *pid = found.pids; pid < found.pids + found.count; pid++)
+      json_array_append_new(processes,
+                            json_pack("{s:i, s:i, s:o, s:b}", "pid", *pid, "own_pid", process_own_pid(*pid),
+                                      "program", document_text(process_line(*pid, "comm").text), "traced",
+                                      process_member(*pid, "status", "TracerPid").text[0] != '0'));
+    const enum node_state state = cluster_node_state(owner->cluster, i);
+    json_array_append_new(nodes,
+                          json_pack("{s:s, s:s, s:s, s:o}", "node", cluster_node_name(owner->cluster, i),
+                                    "address", cluster_client_address(owner->cluster, i), "state",
+                                    state == NODE_RUNNING  ? "running"
+                                    : state == NODE_PAUSED ? "paused"
+                                                           : "down",
+                                    "processes", processes));
+  }
+  emit(owner, json_pack("{s:s, s:o}", "event", "processes", "nodes", nodes));
 }
 
 static void on_healed(void *context, int status, const struct error *error) {
@@ -164,6 +195,27 @@ static void on_nodes_closed(void *context) {
     on_workers_stopped(owner);
 }
 
+void owner_want_stacks(struct owner *owner, const char *why) {
+  text_copy(owner->stacks_reason, sizeof owner->stacks_reason, text_of(why));
+}
+
+static int stop_nodes(struct owner *owner, struct error *error) {
+  const struct cluster_settings *settings = owner->options.cluster;
+  const bool wants_stacks = owner->stacks_reason[0] != '\0';
+  struct node_stacks stacks = {.run = owner->options.directory,
+                               .why = owner->stacks_reason,
+                               .cluster = owner->cluster,
+                               .system = settings->system,
+                               .is_remote = settings->provider == PROVIDER_SSH};
+  if (wants_stacks)
+    node_stacks_write(&stacks);
+  const int status =
+      cluster_stop_all(owner->cluster, owner->options.last_stop_ns ?: settings->system->stop_ns, error);
+  if (wants_stacks)
+    node_stacks_finish(&stacks);
+  return status;
+}
+
 void owner_end(struct owner *owner) {
   owner->ending = true;
   if (!owner->healed) {
@@ -175,8 +227,7 @@ void owner_end(struct owner *owner) {
     return;
   owner->stopped = true;
   struct error error = {0};
-  const int64_t stop_ns = owner->options.last_stop_ns ?: owner->options.cluster->system->stop_ns;
-  if (cluster_stop_all(owner->cluster, stop_ns, &error) != 0) {
+  if (stop_nodes(owner, &error) != 0) {
     if (owner->options.cluster->system->traits.exits_cleanly)
       emit_error(owner, error.message);
     else
@@ -193,7 +244,11 @@ void owner_end(struct owner *owner) {
 static void on_hung(void *context, size_t node) {
   struct owner *owner = context;
   const struct stacks stacks = stacks_begin(owner->options.directory, "it did not exit when asked to stop");
-  stacks_write_masters(&stacks, cluster_node_name(owner->cluster, node));
+  if (owner->options.cluster->provider == PROVIDER_SSH)
+    return;
+  const struct processes found = processes_below(cluster_node_pid(owner->cluster, node));
+  for (size_t i = 0; i < found.count; i++)
+    stacks_write(&stacks, cluster_node_name(owner->cluster, node), found.pids[i]);
 }
 
 static void add_program_variables(const struct cluster_settings *settings, struct words *variables,
@@ -412,7 +467,8 @@ char *owner_loss(const char *directory, const json_t *event, const struct system
   } else if (strcmp(state, "died") == 0) {
     char path[4096 + 64];
     snprintf(path, sizeof path, "%s/nodes/%s/log", directory, name);
-    char *tail = file_tail(path, 5, "  ");
+    char *tail = log_last_lines(path, document_integer(event, "log_from", 0),
+                                document_integer(event, "log_to", INT64_MAX), 5);
     bytes_append_format(&text,
                         "%s%s exited unexpectedly (%s); last lines of %s:\n"
                         "%s",

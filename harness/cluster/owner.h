@@ -12,12 +12,16 @@
  *   {"event": "cluster", "provider", "link", "nodes": [{"node", "address", "pid"}]}    the nodes started
  *   {"event": "settled", "settled"}             whether all serving nodes respond and one is the primary
  *   {"event": "ready"}                          the cluster has settled for the first time
+ *   {"event": "started"}                        the time of the faults has begun
  *   {"event": "role", "node", "role", "term", "before_ns"}    the role that a node reports for itself
  *   {"event": "primary", "node", "term"}        "node" is null if there is no primary
  *   {"event": "members", "agree": false, "message"}
  *   {"event": "worker", "worker", "state": "died", "reason"}
  *   {"event": "healed", "ok", "message"}        result of owner_heal()
+ *   {"event": "dumping"}                        the replicas differ, and their data is being saved
  *   {"event": "replicas", "comparable", "equal", "nodes"}     result of owner_compare()
+ *   {"event": "processes", "nodes": [{"node", "address", "state", "processes"}]}   see
+ * owner_report_processes()
  *   {"event": "error", "message"}               the harness has failed
  *   {"event": "error", "message", "disk_failure", "out_of_space"}   see cluster_check_disks()
  *   {"event": "ended"}                          everything has stopped
@@ -86,6 +90,13 @@ void owner_compare(struct owner *owner);
 void owner_note_operations(struct owner *owner, uint64_t operations);
 /* Ignores a number that no node has. The first node is 1. */
 void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns);
+
+/* See nemesis_hold(). */
+void owner_hold(struct owner *owner);
+/* Emits each node's processes, with "pid", "own_pid" (in the process's namespace), "program" and "traced". */
+void owner_report_processes(struct owner *owner);
+/* Makes owner_end() save the stacks of the nodes, which some of them do not survive. */
+void owner_want_stacks(struct owner *owner, const char *why);
 
 /* Heals all faults, stops the masters and then everything else. Calls `ended` last. */
 void owner_end(struct owner *owner);

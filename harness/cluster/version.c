@@ -18,7 +18,7 @@ static void read_first_line(int file, char line[LINE_SIZE]) {
   char text[LINE_SIZE + SECRET_SIZE_MAX] = "";
   const char *first = pread(file, text, sizeof text - 1, 0) > 0 ? text + strspn(text, " \t\r\n") : "";
   mask_text(text, strlen(text), MASK_LOG);
-  snprintf(line, LINE_SIZE, "%.*s", (int)strcspn(first, "\r\n"), first);
+  text_format(line, LINE_SIZE, "%.*s", (int)strcspn(first, "\r\n"), first);
 }
 
 /* A server that does not know its flag may start instead, so the whole process group is killed. */

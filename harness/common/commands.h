@@ -13,6 +13,8 @@ int check_command(int argc, char **argv);
 int explain_command(int argc, char **argv);
 int export_command(int argc, char **argv);
 int replay_command(int argc, char **argv);
+int enter_command(int argc, char **argv);
+int logs_command(int argc, char **argv);
 int shrink_command(int argc, char **argv);
 int merge_command(int argc, char **argv);
 int judge_command(int argc, char **argv);

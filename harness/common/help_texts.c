@@ -35,7 +35,20 @@ const struct flag_example report_examples[] = {
 
 const struct flag_example replay_examples[] = {
     {"assay replay latest --tries 5", "how often does the violation recur?"},
+    {"assay replay latest --hold", "keep the cluster at the violation"},
     {"assay replay latest --confirm", "is it fixed?"},
+    {0},
+};
+
+const struct flag_example enter_examples[] = {
+    {"assay enter latest n2 -- gdb -p 2", "attach a debugger"},
+    {"assay enter latest n2 --client", "type requests"},
+    {0},
+};
+
+const struct flag_example logs_examples[] = {
+    {"assay logs latest", "around the violation"},
+    {"assay logs latest --from 7s --to 9s", "every line of that time"},
     {0},
 };
 

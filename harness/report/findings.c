@@ -7,6 +7,7 @@
 #include "harness/common/document.h"
 #include "harness/common/html.h"
 #include "harness/judge/assertions.h"
+#include "harness/judge/divergence/divergence.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/situations/situations.h"
@@ -81,6 +82,12 @@ void findings_append_failures(struct bytes *page, const json_t *result) {
   static const struct table_column columns[] = {{"node", "node"}, {"count", "count"}, {"first line", "line"}};
   const json_t *log_errors = json_object_get(result, "log_errors");
   findings_append_other_classes(page, json_object_get(result, "other_classes"));
+  char *differences = divergence_text(result);
+  if (differences[0] != '\0') {
+    html_raw(page, "<h2 id=\"differences\">Differences of the replicas</h2>\n");
+    html_element(page, "pre", NULL, differences);
+  }
+  free(differences);
   append_crashes(page, json_object_get(result, "crashes"));
   if (json_array_size(assertions_listed(result)) > 0) {
     html_raw(page, "<h2 id=\"assertions\">Assertions</h2>\n");

@@ -13,7 +13,7 @@
 #include "harness/judge/verdict/upgrade.h"
 #include "harness/report/findings.h"
 #include "harness/report/history/explorer.h"
-#include "harness/report/log_section.h"
+#include "harness/report/logs/logs.h"
 #include "harness/report/pack/pack_readme.h"
 #include "harness/report/page.h"
 #include "harness/report/rounds.h"
@@ -223,8 +223,10 @@ static void append_page(struct bytes *page, const struct material *material) {
     append_errors(page, material);
   append_history(page, material);
   append_rounds(page, material);
-  const struct explanation_source source = input_of(material);
-  logs_append(page, material->run, material->result, material->diagnosis, &source);
+  if (material->timeline_known)
+    logs_append(page, &(struct logs_source){material->run, &material->timeline, material->result,
+                                            material->counterexample,
+                                            explanation_zero_ns(material->history, &material->timeline)});
   if (has_counterexample)
     findings_append_failures(page, material->result);
   findings_append_coverage(page, material->result);

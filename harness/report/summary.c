@@ -8,10 +8,13 @@
 #include "harness/common/document.h"
 #include "harness/common/terminal.h"
 #include "harness/judge/assertions.h"
+#include "harness/judge/divergence/divergence.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/situations/situations.h"
+#include "harness/store/store.h"
 #include "harness/store/timeline/timeline.h"
+#include "nemesis/nemesis.h"
 
 #define CRASHES_SHOWN_MAX 5
 
@@ -238,6 +241,10 @@ static void print_counterexample(FILE *out, const json_t *result) {
             json_array_size(indexes) - json_array_size(texts));
   if (explanation && result_history_verdict(result) != RUN_VALID)
     fprintf(out, "\n%s\n", explanation);
+  char *differences = divergence_text(result);
+  if (differences[0] != '\0')
+    fprintf(out, "\n%s", differences);
+  free(differences);
 }
 
 static void print_online(FILE *out, const json_t *result) {
@@ -262,6 +269,24 @@ static void print_check(FILE *out, const json_t *result) {
   print_online(out, result);
 }
 
+/* Names the stacks of the nodes that have not recovered, or else of all. */
+static void print_stacks(FILE *out, const json_t *result, const char *run) {
+  const json_t *missing = json_object_get(result, "not_recovered");
+  const char *label = "stacks";
+  for (int number = 1; number <= CLUSTER_NODES_MAX; number++) {
+    char node[16], name[64];
+    snprintf(node, sizeof node, "n%d", number);
+    snprintf(name, sizeof name, "logs/stacks-%s.txt", node);
+    bool is_wanted = json_array_size(missing) == 0;
+    for (size_t i = 0; i < json_array_size(missing); i++)
+      is_wanted |= document_is(json_array_get(missing, i), "node", node);
+    if (!is_wanted || !directory_holds(run, name))
+      continue;
+    fprintf(out, "%-8s %s/%s\n", label, shown(run), name);
+    label = "";
+  }
+}
+
 static void print_places(FILE *out, const json_t *result) {
   const char *run = document_string(result, "run", "");
   char path[4096 + 32];
@@ -269,6 +294,9 @@ static void print_places(FILE *out, const json_t *result) {
   snprintf(path, sizeof path, "%s/report.html", run);
   if (file_exists(path))
     fprintf(out, "report   %s\n", shown(path));
+  if (result_is_invalid(result) && directory_holds(run, "nodes/n1/log"))
+    fprintf(out, "logs     assay logs %s\n", shell_word(run));
+  print_stacks(out, result, run);
   snprintf(path, sizeof path, "%s/diagnostics.txt", run);
   if (file_exists(path))
     fprintf(out, "details  %s (cores, stacks, kernel messages)\n", shown(path));

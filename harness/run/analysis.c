@@ -21,6 +21,7 @@
 #include "harness/judge/verdict/effects.h"
 #include "harness/report/report.h"
 #include "harness/store/logs/assertions.h"
+#include "harness/store/logs/ending.h"
 #include "harness/store/logs/errors.h"
 #include "harness/store/logs/panics.h"
 #include "harness/store/parts.h"
@@ -125,7 +126,7 @@ static int64_t time_budget_ns(const struct settings *settings) {
 
 /* Adds what a user needs after a failure of the model or the check. */
 static void describe_model_failure(struct analysis *analysis, const char *log, const char *program) {
-  char *tail = log ? file_tail(log, MODEL_LINES_SHOWN, "  ") : xstrdup("");
+  char *tail = log ? log_last_lines(log, 0, INT64_MAX, MODEL_LINES_SHOWN) : xstrdup("");
   bytes_append_format(&analysis->model_failure, "%s\n", analysis->error.message);
   if (*tail)
     bytes_append_format(&analysis->model_failure, "last lines of %s:\n%s", log, tail);

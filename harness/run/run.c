@@ -107,6 +107,10 @@ static int write_parameters(const struct settings *settings, json_t *line, const
 
 /* ---- The run phase ---- */
 
+static void note_sandbox(void *context, pid_t pid) {
+  ((struct runner_plan *)context)->outcome->sandbox = pid;
+}
+
 /* Executes the runner in a child process. Without a sandbox, the runner's children exit when their standard
  * input closes. */
 static int run_phase(struct runner_plan *plan, struct error *error) {
@@ -115,7 +119,7 @@ static int run_phase(struct runner_plan *plan, struct error *error) {
   if (plan->outcome->interrupted)
     return 0;
   const int status = plan->settings->cluster.provider == PROVIDER_NETNS
-                         ? sandbox_run(runner_main, plan, NULL, &exit_code, error)
+                         ? sandbox_run(runner_main, plan, note_sandbox, &exit_code, error)
                          : sandbox_run_unisolated(runner_main, plan, &exit_code, error);
   /* The signal may have arrived before the runner could catch it. */
   plan->outcome->interrupted |= exit_code == 128 + SIGINT || exit_code == 128 + SIGTERM;
@@ -187,6 +191,8 @@ static int finish(const struct settings *settings, const struct run_evidence *re
     masking_finish(recorded->run);
   stops_release();
   summary_print(out, result, settings->verbose);
+  if (recorded->outcome->was_held)
+    json_object_set_new(result, "held", json_true());
   if (settings->observer)
     settings->observer->on_result(settings->observer->context, result, out);
   if (settings->json)

@@ -8,8 +8,9 @@
 
 struct run_observer {
   /* Called after the summary of a local run was printed to `out`. It may add members for --json. */
-  void (*on_result)(const void *context, json_t *result, FILE *out);
-  const void *context;
+  void (*on_result)(void *context, json_t *result, FILE *out);
+  void *context;
+  struct hold hold;
 };
 
 /* Performs one run in this process, and returns its exit code. `argv` is the command line to record. */

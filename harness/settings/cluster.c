@@ -206,7 +206,7 @@ static int choose_provider(struct cluster_settings *settings, struct error *erro
   if (status != 0 && !automatic)
     return error_set(error, ERR_UNSUPPORTED, "--provider netns does not work here: %s", why.message);
   settings->provider = status == 0 ? PROVIDER_NETNS : PROVIDER_HOST;
-  snprintf(settings->provider_reason, sizeof settings->provider_reason, "%s", why.message);
+  text_format(settings->provider_reason, sizeof settings->provider_reason, "%s", why.message);
   return 0;
 }
 

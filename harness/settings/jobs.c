@@ -9,8 +9,8 @@ int jobs_parse(const char *text, int64_t *jobs, struct error *error) {
   if (!text || strcmp(text, "auto") == 0 ||
       flag_assign(&FLAG("jobs", FLAG_INT, jobs, "N", "", 1, JOBS_MAX), text, NULL) == 0)
     return 0;
-  return error_set(error, ERR_BAD_INPUT, "--jobs must be auto or a number from 1 to %d, not '%.60s'",
-                   JOBS_MAX, shown(text));
+  return error_set(error, ERR_BAD_INPUT, "--jobs must be auto or a number from 1 to %d, not '%s'", JOBS_MAX,
+                   shortened(shown(text), 60));
 }
 
 static bool shares_files(const struct system_description *system) {

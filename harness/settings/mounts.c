@@ -15,8 +15,8 @@ enum mount_workload mounts_workload(const struct settings *settings) {
 int mounts_select_workload(const struct settings *settings, struct error *error) {
   if (mounts_workload(settings) == MOUNT_WORKLOADS)
     return error_set(error, ERR_BAD_INPUT,
-                     "--workload: a mount has no workload '%.60s'; use " MOUNT_WORKLOAD_NAMES,
-                     shown(settings->workload));
+                     "--workload: a mount has no workload '%s'; use " MOUNT_WORKLOAD_NAMES,
+                     shortened(shown(settings->workload), 60));
   system_use_workload(settings->cluster.system, settings->workload);
   return 0;
 }

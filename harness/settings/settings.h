@@ -27,9 +27,19 @@ enum crash_policy { CRASHES_WITHOUT_FAULT, CRASHES_PANIC, CRASHES_FAIL, CRASHES_
 #define FLOOR_DEFAULT 100
 #define REQUIRE_NONE "none" /* In --require, it drops the description's key of that name. */
 
+/* When `assay replay --hold` keeps the cluster running. It always does so at the end of a run that has seen a
+ * violation. */
+struct hold {
+  bool is_on;
+  bool at_history; /* As soon as the online check finds a violation */
+  bool at_crash;
+  bool at_end; /* Also if no violation was seen, because only the final verdict can find the wanted one */
+};
+
 struct settings {
   const char *name;                    /* name of the test, which is also its directory in the store */
   const struct run_observer *observer; /* NULL if none */
+  struct hold hold;                    /* That of the observer. It is no flag, so that no run records it. */
   struct cluster_settings cluster;
   const char *s3;               /* URL of a bucket, which replaces --system; NULL if none */
   struct flag_list directories; /* mounts of one file system, which replace --system */

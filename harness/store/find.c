@@ -19,7 +19,8 @@ char *store_newest_run(const char *test_directory) {
   char *newest = NULL;
   directory_list(test_directory, alphasort, &paths);
   for (size_t i = paths.count; !newest && i-- > 0;)
-    if (basename(paths.items[i])[0] != '.' && directory_holds(paths.items[i], "test.json"))
+    if (basename(paths.items[i])[0] != '.' && strcmp(basename(paths.items[i]), "latest") != 0 &&
+        directory_holds(paths.items[i], "test.json"))
       newest = xstrdup(paths.items[i]);
   words_free(&paths);
   return newest;
@@ -77,6 +78,18 @@ int store_run_find(const char *store, const char *argument, char **run, struct e
   return *run ? 0
               : no_run(store, argument, "is not a run: it has no test.json, and there is no run of that name",
                        error);
+}
+
+const char *store_flag_of_run(const char *run) {
+  static _Thread_local char flag[2 * PATH_MAX];
+  char *above = path_join(run, "../.."), store[PATH_MAX];
+  flag[0] = '\0';
+  /* A run that was moved or unpacked is in no store. */
+  if (realpath(above, store) && store_time_of_name(basename(run)) >= 0 && directory_holds(store, "latest") &&
+      !file_is_same(store, "store"))
+    text_format(flag, sizeof flag, " --store %s", shell_word(store));
+  free(above);
+  return flag;
 }
 
 /* Rejects a FIFO, a socket or a device, and a symbolic link unless `allows_link` is set. A missing file or a

@@ -19,6 +19,8 @@ struct runner_outcome {
   bool cluster_made;         /* the nodes' directories exist, possibly on other hosts */
   bool refused;              /* no node was started, because a required fault cannot be injected */
   bool interrupted;          /* the user interrupted the run; a second interrupt kills it */
+  bool was_held;             /* the cluster was held for the user */
+  int sandbox;               /* the pid for sandbox_join(), or 0 */
   bool has_session_token;    /* the credentials for S3 can expire */
   bool has_two_versions;     /* the key `version` printed something else under --old */
   bool had_outage;           /* a node crashed, or the system did not recover */

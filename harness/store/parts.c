@@ -71,8 +71,8 @@ int parts_merge(const char *run, struct error *error) {
                    ? error_set(error, ERR_NOT_FOUND, "nothing was recorded: %s contains no history", parts)
                    : merge_into(paths.items, paths.count, run, &cause);
   if (paths.count > 0 && status != 0)
-    error_set(error, (enum error_code)status, "%.400s; the recorded parts are kept in %s", cause.message,
-              parts);
+    error_set(error, (enum error_code)status, "%s; the recorded parts are kept in %s",
+              shortened(cause.message, 400), parts);
   if (status == 0 && directory_remove(parts, &cause) != 0)
     log_warn("%s", cause.message);
   words_free(&paths);

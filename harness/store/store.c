@@ -87,7 +87,7 @@ int store_run_new(const char *store, const char *test, char **run, struct error 
   status = make_folders(directory, error);
   snprintf(target, sizeof target, "%s/%s", test, name);
   if (status == 0)
-    status = store_point_latest(store, target, error);
+    status = store_point_latest(absolute, name, error) ?: store_point_latest(store, target, error);
   if (status == 0)
     *run = directory;
   else
@@ -174,7 +174,7 @@ int store_list(const char *store, struct store_run **runs, size_t *count, struct
     struct words paths = {0};
     directory_list(tests.items[i], alphasort, &paths);
     for (size_t j = 0; j < paths.count; j++)
-      if (basename(paths.items[j])[0] != '.')
+      if (basename(paths.items[j])[0] != '.' && strcmp(basename(paths.items[j]), "latest") != 0)
         add_run(&list, test, paths.items[j]);
     words_free(&paths);
   }
@@ -245,12 +245,34 @@ uint64_t directory_size(const char *path) {
   return size;
 }
 
+/* Does nothing unless TEST/latest is a link whose target is gone. */
+static int repair_latest_of_test(const char *test, struct error *error) {
+  char *link = path_join(test, "latest"), target;
+  int status = 0;
+  if (readlink(link, &target, 1) > 0 && !file_exists(link)) {
+    char *newest = store_newest_run(test);
+    if (newest)
+      status = store_point_latest(test, basename(newest), error);
+    else
+      unlink(link);
+    free(newest);
+  }
+  free(link);
+  return status;
+}
+
 int store_repair_latest(const char *store, struct error *error) {
+  struct words tests = {0};
+  int status = 0;
+  directory_list(store, NULL, &tests);
+  for (size_t i = 0; i < tests.count && status == 0; i++)
+    if (store_name_valid(basename(tests.items[i])))
+      status = repair_latest_of_test(tests.items[i], error);
+  words_free(&tests);
   char *link = path_join(store, "latest"), target[256];
   struct store_run *runs = NULL;
   size_t count = 0;
-  int status = 0;
-  if (!file_exists(link) && (status = store_list(store, &runs, &count, error)) == 0) {
+  if (status == 0 && !file_exists(link) && (status = store_list(store, &runs, &count, error)) == 0) {
     if (count > 0) {
       snprintf(target, sizeof target, "%s/%s", runs[count - 1].test, runs[count - 1].time);
       status = store_point_latest(store, target, error);
@@ -286,21 +308,8 @@ char *file_tail(const char *path, size_t lines, const char *indent) {
     fclose(file);
   }
   mask_text(window, size, MASK_LOG);
-  while (size > 0 && window[size - 1] == '\n')
-    size--;
-  size_t start = size;
-  for (size_t found = 0; start > 0; start--)
-    if (window[start - 1] == '\n' && ++found == lines)
-      break;
   struct bytes text = {0};
-  while (start < size) {
-    const char *end = memchr(window + start, '\n', size - start);
-    const size_t length = end ? (size_t)(end - window) - start : size - start;
-    bytes_append_format(&text, "%s", indent);
-    bytes_append_shown(&text, window + start, length);
-    bytes_append_u8(&text, '\n');
-    start += length + 1;
-  }
+  bytes_append_indented(&text, text_last_lines(text_make(window, size), lines), indent);
   bytes_append_u8(&text, 0);
   return (char *)text.data;
 }

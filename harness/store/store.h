@@ -18,7 +18,7 @@
  *   logs/                 standard error of the nemesis and the clients; stack traces of hung processes
  *   kernel.log, diagnostics.txt   if the run ended badly: see harness/run/diagnose.h
  *
- * STORE/latest is a symbolic link to the newest run. */
+ * STORE/latest and STORE/<test>/latest are symbolic links to the newest runs. */
 #ifndef ASSAY_HARNESS_STORE_STORE_H
 #define ASSAY_HARNESS_STORE_STORE_H
 
@@ -35,6 +35,8 @@
 #define STORE_SYSTEM "system"
 /* The sizes of the nodes' logs over time. */
 #define STORE_LOG_SIZES "logs/sizes.jsonl"
+/* A format for the answer of a node, such as "n1", to the query `dump`. */
+#define STORE_DUMP "logs/dump-%s.json"
 /* The assertions of the clients, if they have any. */
 #define STORE_CLIENT_ASSERTIONS "logs/assertions.log"
 /* The result of `assay compare`, in STORE/compare/TIME/. */
@@ -44,7 +46,7 @@
  * '-', does not start with a dot, and is not "latest" or "cluster". */
 bool store_name_valid(const char *name);
 
-/* Creates the directory of a new run with parts/, logs/ and nodes/, and points STORE/latest at it. The name
+/* Creates the directory of a new run with parts/, logs/ and nodes/, and points both links at it. The name
  * is unique even if two runs start in the same second. Sets *run to the absolute path, which the caller
  * frees. */
 int store_run_new(const char *store, const char *test, char **run, struct error *error);
@@ -143,8 +145,12 @@ uint64_t directory_size(const char *path);
 /* Atomically points STORE/latest at `target`, such as TEST/TIME. */
 int store_point_latest(const char *store, const char *target, struct error *error);
 
-/* If the target of STORE/latest is gone, points it at the newest run, or removes it if there is none. */
+/* Points each link `latest` whose target is gone at the newest run, or removes it if there is none. */
 int store_repair_latest(const char *store, struct error *error);
+
+/* Returns " --store DIR" for a command that adds runs to the store of this run, or "" if that is the default.
+ * The result is valid until the next call. */
+const char *store_flag_of_run(const char *run);
 
 /* Returns the last `lines` lines of a file, masked and each prefixed with `indent`, or "" if there are none.
  * The caller frees the text. */

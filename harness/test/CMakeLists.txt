@@ -1,6 +1,6 @@
 add_library(harness-test STATIC scratch.c)
 target_link_libraries(harness-test PUBLIC assay-harness test-scratch-directory)
-foreach(name analysis live store prune explanation timeline statistics availability report history_page longest_order members_record program stacks
+foreach(name analysis live store prune explanation timeline statistics availability report history_page longest_order members_record program stacks divergence logs
     diagnose bench bench_load bench_report)
   assay_test(harness-${name} ${name}_test.c LINK harness-test)
 endforeach()
@@ -42,6 +42,8 @@ assay_e2e_test(own_api)
 assay_e2e_test(own_api_campaign)
 assay_e2e_test(log)
 assay_e2e_test(trims)
+assay_e2e_test(stacks)
+assay_e2e_test(hold)
 assay_e2e_test(clock_programs)
 assay_e2e_test(deadlines)
 assay_e2e_test(slow_recovery)

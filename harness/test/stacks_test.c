@@ -5,7 +5,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "harness/cluster/stacks.h"
+#include "harness/cluster/processes.h"
+#include "harness/cluster/stacks/stacks.h"
 #include "harness/test/scratch.h"
 
 static pid_t child = -1;
@@ -34,7 +35,7 @@ static void clean(void) {
   scratch_remove();
 }
 
-TestSuite(stacks, .init = scratch_make, .fini = clean);
+TestSuite(stacks, .init = scratch_make, .fini = clean, .timeout = 30);
 
 /* Returns the stack dump of `name`, or "" if there is none. The caller frees it. */
 static char *written(const char *name) {
@@ -69,26 +70,6 @@ Test(stacks, dumps_are_appended) {
   free(text);
 }
 
-Test(stacks, masters_are_found_by_their_working_directory) {
-  start_child("nodes/n2");
-  const struct stacks stacks = stacks_begin(scratch, "why not");
-  stacks_write_masters(&stacks, "n1");
-  char *other = written("n2");
-  cr_expect_str_eq(other, "");
-  stacks_write_masters(&stacks, NULL);
-  char *text = written("n2");
-  cr_expect_not_null(strstr(text, "n2, process "), "%s", text);
-  free(other);
-  free(text);
-}
-
-Test(stacks, a_process_in_another_directory_is_not_a_master) {
-  start_child("nodes/n2/data");
-  const struct stacks stacks = stacks_begin(scratch, "why not");
-  stacks_write_masters(&stacks, NULL);
-  cr_expect_not(scratch_has("logs"));
-}
-
 Test(stacks, an_exited_process_is_reported_as_such) {
   start_child("nodes/n1");
   const pid_t gone = child;
@@ -112,10 +93,18 @@ Test(stacks, call_stacks_are_skipped_after_the_deadline) {
   free(text);
 }
 
-Test(stacks, nodes_are_omitted_long_after_the_deadline) {
-  start_child("nodes/n1");
-  struct stacks stacks = stacks_begin(scratch, "late");
-  stacks.deadline_ns = time_monotonic_ns() - NS_PER_S;
-  stacks_write_masters(&stacks, NULL);
-  cr_expect_not(scratch_has("logs"));
+Test(stacks, a_shell_that_waits_is_not_among_the_processes_of_a_node) {
+  child = fork();
+  if (child == 0) {
+    setpgid(0, 0);
+    execl("/bin/sh", "sh", "-c", "cd /; sleep 60; true", NULL);
+    _exit(1);
+  }
+  struct processes found;
+  do
+    found = processes_below(child);
+  while (found.count != 1 || strcmp(process_line(found.pids[0], "comm").text, "sleep") != 0);
+  cr_expect_neq(found.pids[0], child);
+  cr_expect_eq(process_own_pid(found.pids[0]), found.pids[0]);
+  kill(-child, SIGKILL);
 }

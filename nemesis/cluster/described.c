@@ -38,7 +38,8 @@ static size_t contact_of(const struct cluster *cluster, size_t index) {
 }
 
 /* Without `command`, returns the command line of the node itself. */
-static struct words command_line(const struct cluster *cluster, size_t index, const char *command) {
+static struct words command_line(const struct cluster *cluster, const struct system_description *system,
+                                 size_t index, const char *command) {
   const struct cluster_node *node = &cluster->nodes[index];
   struct system_node nodes[CLUSTER_NODES_MAX];
   struct words data = {0};
@@ -57,7 +58,7 @@ static struct words command_line(const struct cluster *cluster, size_t index, co
   }
   char *shared = cluster_shared_path(cluster, index);
   struct words words = system_node_command(&(struct system_start){
-      .system = cluster->system,
+      .system = system,
       .nodes = nodes,
       .initial_members = cluster->initial_members,
       .self = index,
@@ -76,7 +77,7 @@ static struct words command_line(const struct cluster *cluster, size_t index, co
 }
 
 struct words described_command(const struct cluster *cluster, size_t index) {
-  struct words words = command_line(cluster, index, NULL);
+  struct words words = command_line(cluster, cluster->system, index, NULL);
   add_arguments(&words, &cluster->nodes[index]);
   return words;
 }
@@ -90,12 +91,19 @@ uint64_t described_image(const struct cluster *cluster, size_t index) {
 
 int described_start_job(const struct cluster *cluster, size_t index, const char *command, struct job *job,
                         struct error *error) {
-  struct words words = command_line(cluster, index, command);
+  struct words words = command_line(cluster, cluster->system, index, command);
   job->node = cluster->nodes[index].name;
   job->run = cluster->directory;
   const int status = job_start(job, words.items, error);
   words_free(&words);
   return status;
+}
+
+struct words cluster_inspection_command(const struct cluster *cluster, size_t node, const char *command) {
+  /* In a user namespace of its own, the command could not trace the node. */
+  struct system_description privileged = *cluster->system;
+  privileged.unprivileged = false;
+  return command_line(cluster, &privileged, node, command);
 }
 
 void described_share_secret(struct cluster *cluster, enum provider provider) {

@@ -195,7 +195,7 @@ static int add_recorded_flags(struct recipe *recipe, struct error *error) {
     if (flag && value && strcmp(flag->name, "system") == 0)
       value = choose_system(recipe, value);
     if (!flag)
-      error_set(&cause, ERR_BAD_INPUT, "'%.100s' is not a flag of a run in this version", word);
+      error_set(&cause, ERR_BAD_INPUT, "'%s' is not a flag of a run in this version", shortened(word, 100));
     else if (needs_value && !value)
       error_set(&cause, ERR_BAD_INPUT, "%s has no value", word);
     else if (flag_assign(flag, value, &cause) == 0)
@@ -276,11 +276,10 @@ static int authorize(const struct recipe *recipe, struct error *error) {
     fprintf(stderr, "  %s\n", recipe->sensitive.items[i]);
   if (recipe->trusted)
     return 0;
-  return error_set(
-      error, ERR_BAD_INPUT,
-      "nothing was executed, because %.300s is not marked as a run that you made here. Check the "
-      "settings above and the files that they name, then add --trust",
-      recipe->request->run);
+  return error_set(error, ERR_BAD_INPUT,
+                   "nothing was executed, because %s is not marked as a run that you made here. Check the "
+                   "settings above and the files that they name, then add --trust",
+                   shortened(recipe->request->run, 300));
 }
 
 /* Checks that the master has the defect that --bug names, because the replay would be meaningless otherwise.

@@ -212,6 +212,8 @@ struct words replayed_words(const struct replayed *replayed, const char *schedul
     words_add(&words, "--nemesis=none");
   if (time_ns != 0) /* The last value of a flag counts. */
     words_add(&words, "--time=%" PRId64 "ns", time_ns);
+  if (replayed->request->flags.count > 0)
+    words_add_all(&words, (const char *const *)replayed->request->flags.items);
   words_add_all(&words,
                 (const char *const[]){"--store", replayed->request->store, json ? "--json" : NULL, NULL});
   return words;

@@ -16,6 +16,8 @@ struct replay_request {
   const char *system;   /* Replaces the recorded system; may be NULL */
   const char *class;    /* The violation to look for; NULL for that of the headline */
   const char *jobs;     /* The value of --jobs; may be NULL */
+  struct words flags;   /* Flags of `assay run` that replace the recorded ones */
+  bool changes_rate;    /* True if one of them makes the violation more or less likely */
   int64_t speed;        /* Replaces the recorded --speed; 0 if not given */
   bool confirms;        /* True for --confirm, which may choose the shrunk schedule */
   bool trust;           /* True if the user passed --trust */
@@ -44,9 +46,10 @@ struct replayed {
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error);
 void replayed_close(struct replayed *replayed);
 
-/* The stored rate of the recorded schedule is that of the headline's violation, not of another class. */
+/* The stored rate of the recorded schedule is that of the headline's violation, not of another class. No
+ * stored rate is that of a run with other times. */
 static inline bool replayed_owns_rate(const struct replayed *replayed) {
-  return !replayed->request->class || !replayed->is_recorded_schedule;
+  return !replayed->request->changes_rate && (!replayed->request->class || !replayed->is_recorded_schedule);
 }
 
 /* Returns the path of the schedule for a replay, or NULL if it needs none. */

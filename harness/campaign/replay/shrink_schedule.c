@@ -240,10 +240,10 @@ static void print_found(const struct shrink *shrink, const char *runs) {
            shown(json_string_value(json_array_get(lines, i))));
   json_decref(lines);
   json_decref(schedule);
-  printf("\nschedule %s\nagain    assay replay %s --schedule %s%s%s%s\n", shown(shrink->result_path),
+  printf("\nschedule %s\nagain    assay replay %s --schedule %s%s%s%s%s\n", shown(shrink->result_path),
          shell_word(shrink->replayed.run), shell_word(shrink->result_path),
          request->system ? " --system " : "", request->system ? shell_word(request->system) : "",
-         request->trust ? " --trust" : "");
+         request->trust ? " --trust" : "", store_flag_of_run(shrink->replayed.run));
 }
 
 static void print_text(const struct shrink *shrink) {

@@ -114,8 +114,7 @@ void tries_end(struct tries *tries) {
   if (replayed->latest[0] != '\0' &&
       store_point_latest(replayed->request->store, replayed->latest, &error) != 0)
     fprintf(stderr, "%s: warning: %s\n", replayed->request->program, error.message);
-  else if (replayed->jobs != 1)
-    store_repair_latest(replayed->request->store, NULL);
+  store_repair_latest(replayed->request->store, NULL);
   stops_release();
   json_decref(tries->last);
   json_decref(tries->others);

@@ -39,8 +39,8 @@ static int read_key(const char *path, json_t *document, struct finding_key *key,
                      path);
   if (!class_exists(class) || strlen(class) >= sizeof key->class.text)
     return error_set(error, ERR_BAD_INPUT,
-                     "%s: unknown class '%.100s': use one that a search prints, such as lost data", path,
-                     class);
+                     "%s: unknown class '%s': use one that a search prints, such as lost data", path,
+                     shortened(class, 100));
   snprintf(key->class.text, sizeof key->class.text, "%s", class);
   snprintf(key->failure.text, sizeof key->failure.text, "%s", failure);
   struct crash_moment moment;

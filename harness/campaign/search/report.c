@@ -6,6 +6,7 @@
 #include "harness/campaign/search/internal.h"
 #include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
+#include "harness/store/store.h"
 
 static void print_member(FILE *out, const char *label, const json_t *object, const char *member) {
   const char *text = document_string(object, member, "");
@@ -17,8 +18,9 @@ static void print_shrunk(FILE *out, const json_t *finding) {
   const json_t *shrunk = json_object_get(finding, "shrunk");
   if (!document_boolean(shrunk, "found", false)) {
     if (document_boolean(shrunk, "out_of_time", true) || document_boolean(shrunk, "interrupted", true))
-      fprintf(out, "  shrunk   not yet: assay shrink %s --schedule\n",
-              shell_word(document_string(finding, "run", "")));
+      fprintf(out, "  shrunk   not yet: assay shrink %s --schedule%s\n",
+              shell_word(document_string(finding, "run", "")),
+              store_flag_of_run(document_string(finding, "run", "")));
     else
       fprintf(out, "  shrunk   no, it did not recur in %" PRId64 " tries\n",
               document_integer(shrunk, "runs", 0));

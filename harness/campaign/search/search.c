@@ -51,8 +51,7 @@ static void point_latest(const struct search *search) {
   char *target = time ? path_join(search->settings->name, time + 1) : NULL;
   if (target)
     store_point_latest(search->settings->store, target, NULL);
-  else
-    store_repair_latest(search->settings->store, NULL);
+  store_repair_latest(search->settings->store, NULL);
   free(target);
 }
 

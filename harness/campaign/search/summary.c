@@ -12,6 +12,7 @@
 #include "harness/common/document.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/situations/situations.h"
+#include "harness/store/store.h"
 
 #define INCONCLUSIVE_PART 5 /* A search may have one inconclusive run in this many. */
 
@@ -102,8 +103,8 @@ static json_t *finding_json(const struct search *search, const struct finding *f
   json_object_set_new(object, "file", document_text(file));
   json_object_set_new(object, "mark", mark_command(search, finding, file));
   json_object_set_new(object, "replay",
-                      json_sprintf("%s replay %s%s%s%s%s", shell_word(program_invocation_name),
-                                   shell_word(run), schedule ? " --schedule " : "",
+                      json_sprintf("%s replay %s%s%s%s%s%s", shell_word(program_invocation_name),
+                                   shell_word(run), store_flag_of_run(run), schedule ? " --schedule " : "",
                                    schedule ? shell_word(schedule) : "", is_further ? " --class " : "",
                                    is_further ? shell_word(finding->key.class.text) : ""));
   if (strcmp(finding->episode, EPISODE_SHRINKING) == 0) /* Its own command names a temporary schedule. */

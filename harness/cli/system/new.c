@@ -109,9 +109,9 @@ static int make_system(void *context, struct error *error) {
   const struct system_template *chosen = template_of(new->model);
   if (!chosen)
     return error_set(error, ERR_BAD_INPUT,
-                     "--model %.60s has no template; use one of %s, or " PROGRAM_MODEL_NAME
+                     "--model %s has no template; use one of %s, or " PROGRAM_MODEL_NAME
                      " for an API of your own",
-                     shown(new->model), model_names(true).text);
+                     shortened(shown(new->model), 60), model_names(true).text);
   if (new->services.count > 0 && !new->compose)
     return error_set(error, ERR_BAD_INPUT, "--services selects from a Compose file: add --compose FILE");
   if (new->compose && chosen == &of_api)

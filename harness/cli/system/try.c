@@ -146,7 +146,7 @@ static void on_settled(void *context, bool settled, const char *failure) {
   struct trial *trial = context;
   trial->prepared = true;
   if (failure)
-    snprintf(trial->failure, sizeof trial->failure, "%s", failure);
+    text_format(trial->failure, sizeof trial->failure, "%s", failure);
 }
 
 static void note_role(struct trial *trial, size_t node, const char *role, const json_t *groups) {
@@ -155,8 +155,8 @@ static void note_role(struct trial *trial, size_t node, const char *role, const 
     return;
   char *names = json_dumps(groups, JSON_COMPACT);
   trial->plain_primaries |= (unsigned)!groups << node;
-  printf("       n%zu  reports being the primary%s%.200s\n", node + 1, names ? " of " : "",
-         shown(names ?: ""));
+  printf("       n%zu  reports being the primary%s%s\n", node + 1, names ? " of " : "",
+         shortened(shown(names ?: ""), 200));
   free(names);
   if (__builtin_popcount(trial->plain_primaries) == 2)
     printf("       --  several nodes do so; if they lead shards, " HOW_TO_NAME_GROUPS "\n");
@@ -190,7 +190,7 @@ static void try_primary(struct trial *trial) {
 
 static void on_broken(void *context, const char *why) {
   struct trial *trial = context;
-  snprintf(trial->failure, sizeof trial->failure, "%s", why);
+  text_format(trial->failure, sizeof trial->failure, "%s", why);
 }
 
 static void on_died(void *context, size_t node) {

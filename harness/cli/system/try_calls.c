@@ -163,10 +163,10 @@ static bool try_request(struct trial *trial, size_t node, const struct smoke_req
   const bool shows_value =
       question->expected || family_of(model_traits(text_of(question->model)))->has_offsets ||
       (strcmp(question->function, "acquire") == 0 && trial->token[0]) || call->outcome != OUTCOME_OK;
-  printf("%-6s n%d  %s %s%s%s -> %s %.300s", right ? "right" : "WRONG", call->node, question->function,
+  printf("%-6s n%d  %s %s%s%s -> %s %s", right ? "right" : "WRONG", call->node, question->function,
          question->key ?: "", question->key && question->value ? " " : "",
          question->value ? question->value : "", trial_outcomes[call->outcome],
-         shows_value ? shown(answer_of(call)) : "");
+         shortened(shows_value ? shown(answer_of(call)) : "", 300));
   if (!right)
     printf("   expected: ok %s", question->expected ? question->expected : "");
   else if (!supported)

@@ -50,9 +50,9 @@ static bool ask(struct trial *trial, size_t node, const struct choice_request *r
                              time_monotonic_ns() < deadline_ns;
     if (!question->is_answered && !is_starting && !trial->failure[0])
       snprintf(trial->failure, sizeof trial->failure,
-               "the client of n%" PRIu64 " did not answer \"" CHOICE_FUNCTION "\" for the key %s%s: %.40s",
+               "the client of n%" PRIu64 " did not answer \"" CHOICE_FUNCTION "\" for the key %s%s: %s",
                question->node, request->key, request->is_final ? " with \"final\"" : "",
-               (const char *)question->line.data);
+               shortened((const char *)question->line.data, 40));
   }
   return !trial->failure[0];
 }
@@ -106,10 +106,10 @@ static void await_service(struct trial *trial) {
     if (operation && operation->outcome == OUTCOME_OK && !call_answers(operation->arguments))
       return;
     if (time_monotonic_ns() >= trial->serve_by_ns && !trial->failure[0])
-      snprintf(trial->failure, sizeof trial->failure, "no write succeeded within %d s: %s",
-               (int)(trial->start_ns / NS_PER_S),
-               trial->history->count > 0 ? "see the client's log and the nodes' logs"
-                                         : "the client chose no call");
+      text_format(trial->failure, sizeof trial->failure, "no write succeeded within %d s: %s",
+                  (int)(trial->start_ns / NS_PER_S),
+                  trial->history->count > 0 ? "see the client's log and the nodes' logs"
+                                            : "the client chose no call");
     if (!operation || !operation_observes_state(operation))
       uv_sleep(PAUSE_MS);
   }

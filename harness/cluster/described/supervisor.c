@@ -8,10 +8,13 @@
 
 #include "harness/cluster/described/claims.h"
 #include "harness/cluster/described/digests.h"
+#include "harness/cluster/described/dumps.h"
 #include "harness/cluster/described/transfer.h"
 #include "harness/cluster/node_operations.h"
 #include "harness/common/document.h"
+#include "harness/store/logs/ending.h"
 #include "harness/store/store.h"
+#include "histories/histories.h"
 #include "workloads/adapter.h"
 #include "workloads/child.h"
 
@@ -47,6 +50,7 @@ struct supervisor {
   struct polled_node nodes[CLUSTER_NODES_MAX];
   struct leader_transfer *transfer; /* NULL if the system does not support leadership transfer */
   struct digests *digests;          /* NULL until supervisor_compare() is called */
+  struct dumps *dumps;              /* NULL unless the digests have differed */
   json_t *leaders;                  /* for each group, the number of the node with the newest claim */
   bool has_reported_answer;
   int primary;
@@ -162,9 +166,9 @@ static json_t *claims_of(struct polled_node *node, struct text value) {
   struct supervisor *supervisor = node->supervisor;
   json_t *claims = claims_parse(value);
   if (!claims && !supervisor->has_reported_answer) {
-    char message[300];
-    snprintf(message, sizeof message, "n%zu answered `primary` with %.*s; use " CLAIMS_FORMS, node->index + 1,
-             value.size < 80 ? (int)value.size : 80, value.data);
+    char message[500];
+    snprintf(message, sizeof message, "n%zu answered `primary` with %s; use " CLAIMS_FORMS, node->index + 1,
+             excerpt_of(value).text);
     supervisor->has_reported_answer = true;
     emit(supervisor, json_pack("{s:s, s:o, s:b}", "event", "notice", "message", document_text(message),
                                "bad_answer", true));
@@ -274,15 +278,13 @@ static void on_tick(uv_timer_t *timer) {
 }
 
 void supervisor_append_log(struct bytes *text, const char *path, size_t lines, size_t bytes) {
-  char *tail = file_tail(path, lines, "  ");
-  const char *from = tail;
-  while (strlen(from) > bytes && strchr(from, '\n')[1] != '\0')
-    from = strchr(from, '\n') + 1;
-  if (from[0])
-    bytes_append_format(text,
-                        "last lines of %s:\n"
-                        "%s",
-                        path, from);
+  char *tail = log_last_lines(path, 0, INT64_MAX, lines);
+  while (strlen(tail) > bytes && lines > 1) {
+    free(tail);
+    tail = log_last_lines(path, 0, INT64_MAX, --lines);
+  }
+  if (tail[0])
+    bytes_append_format(text, "last lines of %s:\n%s", path, tail);
   free(tail);
 }
 
@@ -321,7 +323,7 @@ static void supervisor_ask_members(void *state, size_t node, const struct member
 }
 
 static void on_digests(void *context, const struct digests_report *report) {
-  const struct supervisor *supervisor = context;
+  struct supervisor *supervisor = context;
   const struct cluster *cluster = supervisor->options.cluster;
   json_t *nodes = json_array();
   for (size_t i = 0; i < cluster_serving_nodes(cluster); i++) {
@@ -334,8 +336,14 @@ static void on_digests(void *context, const struct digests_report *report) {
   }
   if (report->failure)
     emit(supervisor, json_pack("{s:s, s:o}", "event", "error", "message", document_text(report->failure)));
-  emit(supervisor, json_pack("{s:s, s:b, s:b, s:o}", "event", "replicas", "comparable", report->comparable,
-                             "equal", report->equal, "nodes", nodes));
+  json_t *event = json_pack("{s:s, s:b, s:b, s:o}", "event", "replicas", "comparable", report->comparable,
+                            "equal", report->equal, "nodes", nodes);
+  if (report->equal || report->failure || !supervisor->options.system->reports_dump) {
+    emit(supervisor, event);
+    return;
+  }
+  emit(supervisor, json_pack("{s:s}", "event", "dumping"));
+  supervisor->dumps = dumps_collect(&supervisor->options, supervisor->addresses, event);
 }
 
 static void supervisor_compare(void *state, int64_t timeout_ns) {
@@ -360,6 +368,7 @@ static void supervisor_close(void *state, void (*closed)(void *context), void *c
   adapter_close(supervisor->adapter);
   transfer_close(supervisor->transfer);
   digests_close(supervisor->digests);
+  dumps_close(supervisor->dumps);
   child_kill(&supervisor->setup);
   close_when_idle(supervisor);
 }

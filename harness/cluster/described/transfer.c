@@ -56,8 +56,8 @@ static void on_reply(void *context, const struct reply *reply) {
   client->busy = false;
   if (reply->outcome != OUTCOME_FAIL || &transfer->clients[transfer->from] != client)
     return; /* the transfer may still take effect */
-  snprintf(why, sizeof why, "%s refused: %.*s", cluster_node_name(transfer->cluster, transfer->from),
-           (int)reply->answer.value.size, reply->answer.value.data ? reply->answer.value.data : "");
+  text_format(why, sizeof why, "%s refused: %.*s", cluster_node_name(transfer->cluster, transfer->from),
+              (int)reply->answer.value.size, reply->answer.value.data ? reply->answer.value.data : "");
   end(transfer, false, why);
 }
 

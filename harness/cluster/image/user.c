@@ -117,10 +117,10 @@ int image_user_find(const struct root *root, const char *search_path, struct ima
   struct image_user other;
   if (is_known && user->uid == 0 && find_entry_switch(root, search_path, &other))
     *user = other;
-  return is_known
-             ? 0
-             : error_set(error, ERR_BAD_INPUT,
-                         "the image has no user or group '%.60s': give numbers in the key 'user'", wanted);
+  return is_known ? 0
+                  : error_set(error, ERR_BAD_INPUT,
+                              "the image has no user or group '%s': give numbers in the key 'user'",
+                              shortened(wanted, 60));
 }
 
 /* ---- The switch ---- */

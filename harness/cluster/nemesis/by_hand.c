@@ -100,9 +100,9 @@ static int check_fault(const char *name, struct error *error) {
       return 0;
     name_guess_try(&guess, fault->name);
   }
-  return error_set(error, ERR_BAD_INPUT, "unknown fault '%.60s'%s%s%s; assay nemesis list shows all faults",
-                   name, guess.nearest ? ", did you mean '" : "", guess.nearest ? guess.nearest : "",
-                   guess.nearest ? "'?" : "");
+  return error_set(error, ERR_BAD_INPUT, "unknown fault '%s'%s%s%s; assay nemesis list shows all faults",
+                   shortened(name, 60), guess.nearest ? ", did you mean '" : "",
+                   guess.nearest ? guess.nearest : "", guess.nearest ? "'?" : "");
 }
 
 /* Parses a fault parameter such as "delay_ms=120" and adds it to `numbers`. */
@@ -111,8 +111,8 @@ static int add_number(json_t *numbers, const char *text, struct error *error) {
   char *end = NULL, name[32];
   const double value = equals ? strtod(equals + 1, &end) : 0;
   if (!equals || end == equals + 1 || *end != '\0' || (size_t)(equals - text) >= sizeof name)
-    return error_set(error, ERR_BAD_INPUT,
-                     "invalid parameter '%.60s': expected NAME=NUMBER, as in delay_ms=120", text);
+    return error_set(error, ERR_BAD_INPUT, "invalid parameter '%s': expected NAME=NUMBER, as in delay_ms=120",
+                     shortened(text, 60));
   snprintf(name, sizeof name, "%.*s", (int)(equals - text), text);
   json_object_set_new(numbers, name, json_real(value));
   return 0;

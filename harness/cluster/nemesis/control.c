@@ -79,7 +79,8 @@ static json_t *answer(struct nemesis *nemesis, const json_t *request) {
   } else if (strcmp(what, "status") == 0)
     answered = answer_status(nemesis);
   else
-    error_set(&error, ERR_BAD_INPUT, "unknown request '%.40s': expected start, heal or status", what);
+    error_set(&error, ERR_BAD_INPUT, "unknown request '%s': expected start, heal or status",
+              shortened(what, 40));
   return answered ? answered : json_pack("{s:b, s:s}", "ok", false, "error", error.message);
 }
 

@@ -11,6 +11,9 @@
  *   write N TIME   report that node N has acknowledged a write that was invoked at this monotonic time
  *   compare        compare the state of all replicas, then print {"event":"replicas"}; with a
  *                  described system, a further one gives them more time
+ *   hold           leave the faults and the nodes as they are
+ *   processes      print {"event":"processes"}
+ *   stacks REASON  save the stacks of the nodes at the end
  *   end            heal, stop the masters and exit; SIGTERM and end of input do the same */
 #include <signal.h>
 #include <stdio.h>
@@ -88,6 +91,12 @@ static void execute_command(struct host *host, const char *word) {
     note_write(host, word + 6);
   else if (strcmp(word, "compare") == 0)
     owner_compare(host->owner);
+  else if (strcmp(word, "hold") == 0)
+    owner_hold(host->owner);
+  else if (strcmp(word, "processes") == 0)
+    owner_report_processes(host->owner);
+  else if (strncmp(word, "stacks ", 7) == 0)
+    owner_want_stacks(host->owner, word + 7);
   else if (strcmp(word, "end") == 0)
     owner_end(host->owner);
   else if (word[0] != '\0')

@@ -84,7 +84,7 @@ void violations_add(json_t *kinds, const char *anomaly, int64_t keys, const char
     }
   }
   char line[1000];
-  snprintf(line, sizeof line, "%.*s", (int)strcspn(explanation, "\n"), explanation);
+  text_format(line, sizeof line, "%.*s", (int)strcspn(explanation, "\n"), explanation);
   json_array_append_new(kinds, json_pack("{s:s, s:I, s:o}", "anomaly", anomaly, "keys", (json_int_t)keys,
                                          "explanation", document_text(line)));
 }

@@ -178,7 +178,7 @@ void census_add(struct census *census, struct situation_row row, const char *for
     json_object_set_new(added, "code", json_string(row.code));
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(reason, sizeof reason, format, arguments);
+  text_vformat(reason, sizeof reason, format, arguments);
   va_end(arguments);
   if (row.count < row.minimum)
     json_object_set_new(added, "reason", document_text(reason));
@@ -336,9 +336,9 @@ static int check_name(const struct settings *settings, const struct words *shape
   if (!is_known)
     error_set(
         error, ERR_BAD_INPUT,
-        "--require: this run has no situation '%.60s' (docs/reference/situations.md); use " ASSERTION_SITUATION
+        "--require: this run has no situation '%s' (docs/reference/situations.md); use " ASSERTION_SITUATION
         ":NAME, %s%s",
-        shown(name), may_use_model(settings, true) ? "call:FUNCTION, error:NAME, " : "",
+        shortened(shown(name), 60), may_use_model(settings, true) ? "call:FUNCTION, error:NAME, " : "",
         (const char *)list.data);
   bytes_free(&list);
   words_free(&known);
@@ -383,8 +383,8 @@ int situations_check_allowed(const struct strictness *strict, const struct words
     if (!strict_has_name(names.items[i]) && !is_gap_name(names.items[i], &known))
       status = error_set(
           error, ERR_BAD_INPUT,
-          "--allow: '%.60s' is neither a code nor a situation; use the name that the gap has in the output (docs/reference/warnings.md)",
-          shown(names.items[i]));
+          "--allow: '%s' is neither a code nor a situation; use the name that the gap has in the output (docs/reference/warnings.md)",
+          shortened(shown(names.items[i]), 60));
   words_free(&names);
   words_free(&known);
   return status;

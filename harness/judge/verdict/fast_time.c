@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "harness/judge/verdict/internal.h"
+#include "harness/store/store.h"
 
 /* Returns why fast time may explain the violation, or NULL. `doubt` is such a reason for all wrong data. */
 static const char *find_cause(const struct entry *entry, const char *doubt) {
@@ -39,8 +40,8 @@ bool judge_fast_time(const struct run_evidence *evidence, struct judgement *judg
     entry_withdraw(entry, CODE_FAST_TIME, "fast time may explain this");
     entry_say(entry,
               "The clocks ran %" PRId64
-              " times as fast, and %s. To decide it, use assay replay %s --speed 1.",
-              speed, cause, shell_word(evidence->run));
+              " times as fast, and %s. To decide it, use assay replay %s%s --speed 1.",
+              speed, cause, shell_word(evidence->run), store_flag_of_run(evidence->run));
   }
   if (json_object_get(end, "unreached"))
     add_caveat(judgement, "true clocks", "Not all clocks ran fast: %s.",

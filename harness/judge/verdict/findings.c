@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "harness/judge/divergence/divergence.h"
 #include "harness/judge/verdict/internal.h"
 #include "harness/store/logs/ending.h"
 #include "harness/store/logs/message.h"
@@ -57,6 +58,11 @@ bool judge_replicas(const struct run_evidence *evidence, struct judgement *judge
   entry_append(entry, json_object_get(evidence->result, "system")
                           ? ", even after the load and the faults had ended."
                           : ", although they applied the same entries.");
+  struct bytes first = {0};
+  divergence_append_first(&first, json_object_get(evidence->result, REPLICA_DIFFERENCES));
+  if (first.size > 0)
+    entry_say(entry, "%s", (const char *)first.data);
+  bytes_free(&first);
   return true;
 }
 
@@ -219,8 +225,8 @@ bool judge_leaders(const struct run_evidence *evidence, struct judgement *judgem
   if (groups_find_shared_term(timeline, pair))
     add_violation(
         judgement, NULL,
-        "Two leaders in one term: %s and %s both led the group \"%.60s\" in term %lld, from %.3f s and from %.3f s.",
-        pair[0]->node, pair[1]->node, shown(pair[0]->group), (long long)pair[0]->group_term,
+        "Two leaders in one term: %s and %s both led the group \"%s\" in term %lld, from %.3f s and from %.3f s.",
+        pair[0]->node, pair[1]->node, shortened(shown(pair[0]->group), 60), (long long)pair[0]->group_term,
         claim_seconds(timeline, pair[0]), claim_seconds(timeline, pair[1]));
   if (timeline->has_unnamed_groups)
     add_caveat(

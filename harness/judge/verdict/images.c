@@ -15,7 +15,7 @@ bool judge_volumes(const struct run_evidence *evidence, struct judgement *judgem
       if (!largest || json_integer_value(size) > document_integer(files, largest, 0))
         largest = path;
     }
-    bytes_append_format(&list, "%s%.100s (%s)", named > 0 ? ", " : "", shown(largest),
+    bytes_append_format(&list, "%s%s (%s)", named > 0 ? ", " : "", shortened(shown(largest), 100),
                         size_text((uint64_t)document_integer(files, largest, 0), text));
     json_object_del(files, largest);
   }

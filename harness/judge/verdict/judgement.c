@@ -72,7 +72,7 @@ __attribute__((format(printf, 3, 0))) static void extend(char **text, const char
                                                          const char *format, va_list arguments) {
   char part[8192];
   struct bytes longer = {0};
-  vsnprintf(part, sizeof part, format, arguments);
+  text_vformat(part, sizeof part, format, arguments);
   bytes_append_format(&longer, "%s%s%s", *text, **text && *part ? separator : "", as_utf8(part));
   free(*text);
   *text = (char *)longer.data;

@@ -6,7 +6,8 @@
 
 struct reason entry_reason(const struct entry *entry) {
   struct reason reason;
-  snprintf(reason.text, sizeof reason.text, "%s%s%s", entry->text, *entry->detail ? " " : "", entry->detail);
+  text_format(reason.text, sizeof reason.text, "%s%s%s", entry->text, *entry->detail ? " " : "",
+              entry->detail);
   return reason;
 }
 

@@ -5,6 +5,7 @@
 #include "base/formats/formats.h"
 #include "harness/check/checked.h"
 #include "harness/common/document.h"
+#include "harness/judge/divergence/divergence.h"
 #include "harness/judge/errors.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
@@ -184,6 +185,9 @@ static void add_timeline(json_t *result, const struct run_evidence *evidence) {
     json_object_set_new(result, COMPARED_ALONE, json_true());
   if (timeline->replica_nodes)
     json_object_set(result, "replica_nodes", timeline->replica_nodes);
+  json_t *differences = divergence_find(evidence->run, timeline, evidence->history);
+  if (differences)
+    json_object_set_new(result, REPLICA_DIFFERENCES, differences);
   json_object_set_new(result, "interrupted", json_boolean(was_interrupted(evidence)));
   if (evidence->outcome->refused)
     json_object_set_new(result, "refused", json_true());

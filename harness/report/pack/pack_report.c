@@ -26,7 +26,7 @@ static void append_line(struct bytes *page, const char *format, ...) {
   char line[4000];
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(line, sizeof line, format, arguments);
+  text_vformat(line, sizeof line, format, arguments);
   va_end(arguments);
   bytes_append_format(page, "    %s\n", shown(line));
 }

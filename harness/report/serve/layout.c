@@ -103,7 +103,8 @@ void layout_begin_row(struct bytes *page, const struct place *place, enum row_ki
                       const char *heading) {
   char title[300];
   const char *state = document_string(row, "state", "");
-  snprintf(title, sizeof title, "%.40s · %.200s", state, document_string(row, "name", place_name(place)));
+  snprintf(title, sizeof title, "%s · %s", shortened(state, 40),
+           shortened(document_string(row, "name", place_name(place)), 200));
   layout_begin(page, title, kind);
   layout_trail(page, place);
   /* Reload while the row is changing, even if it has a verdict, because a run writes its report after its

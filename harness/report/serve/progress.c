@@ -14,9 +14,9 @@ static void figures(struct bytes *page, const json_t *now) {
   char text[COUNT_TEXT_SIZE], primary[80];
   const char *node = document_string(now, "primary", NULL), *faults = document_string(now, "faults", "");
   const int64_t term = document_integer(now, "term", 0);
-  snprintf(primary, sizeof primary, "%.32s", node ? node : "none");
+  snprintf(primary, sizeof primary, "%s", shortened(node ? node : "none", 32));
   if (node && term > 0)
-    snprintf(primary, sizeof primary, "%.32s, term %lld", node, (long long)term);
+    snprintf(primary, sizeof primary, "%s, term %lld", shortened(node, 32), (long long)term);
   html_raw(page, "<dl class=\"facts large\" id=\"now\">");
   for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
     layout_fact(page, counts[i], layout_figure(now, counts[i], text));

@@ -70,8 +70,8 @@ static int no_such(struct error *error, const char *sentence, const char *name,
   struct bytes names = {0};
   for (; fields->name; fields++)
     bytes_append_format(&names, "%s%s", names.size ? ", " : "", fields->name);
-  error_set(error, ERR_BAD_INPUT, "'%.100s' is not one of %s%.*s", name, sentence, (int)names.size,
-            (const char *)names.data);
+  error_set(error, ERR_BAD_INPUT, "'%s' is not one of %s%.*s", shortened(name, 100), sentence,
+            (int)names.size, (const char *)names.data);
   bytes_free(&names);
   return ERR_BAD_INPUT;
 }
@@ -84,7 +84,7 @@ int64_t query_number(const json_t *arguments, const char *name, int64_t otherwis
   const int64_t number = digits <= 15 && !text[digits] ? strtoll(text, NULL, 10) : 0;
   if (number > 0)
     return number;
-  error_set(error, ERR_BAD_INPUT, "%s must be a positive integer, not '%.100s'", name, text);
+  error_set(error, ERR_BAD_INPUT, "%s must be a positive integer, not '%s'", name, shortened(text, 100));
   return -1;
 }
 
@@ -166,8 +166,8 @@ static int since_text(const char *given, int64_t now_s, char out[32], struct err
   if (flag_assign(&flag, given, NULL) != 0)
     return error_set(error, ERR_BAD_INPUT,
                      "since must be a duration such as 12h or 7d, or a date such as 2026-12-24, "
-                     "not '%.100s'",
-                     given);
+                     "not '%s'",
+                     shortened(given, 100));
   const time_t then = now_s - ago_ns / NS_PER_S;
   gmtime_r(&then, &utc);
   strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &utc);

@@ -6,6 +6,7 @@
 #include "harness/report/findings.h"
 #include "harness/report/serve/pages.h"
 #include "harness/report/summary.h"
+#include "harness/store/store.h"
 
 #define SCHEDULE_SHOWN_MAX 200
 #define LINES_BEFORE 10 /* context lines when linking to an operation in the history */
@@ -137,7 +138,8 @@ static void command(struct bytes *page, const char *words, const struct place *r
   struct bytes line = {0};
   char *directory = place_on_disk(run);
   bytes_append_format(&line, "assay %s ", words);
-  bytes_append_shell_word(&line, directory);
+  bytes_append_format(&line, "%s%s", shell_word(directory),
+                      strcmp(words, "replay") == 0 ? store_flag_of_run(directory) : "");
   bytes_append_u8(&line, 0);
   html_element(page, "p", "class=\"dim\"", comment);
   html_element(page, "pre", NULL, (const char *)line.data);

@@ -159,12 +159,17 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
   recovery_note_crash(&runner->recovery, node_of(event), document_integer(event, "time_ns", 0));
   if (is_panic(event, &ending))
     runner->panic_ns = document_integer(event, "time_ns", 0);
+  runner_hold_at_crash(runner, node_of(event));
   if (is_fatal && settings->crashes != CRASHES_IGNORE && runner->phase < DRAINING)
     runner_enter(runner, DRAINING);
 }
 
 static void handle_node(struct runner *runner, const json_t *event) {
   const struct system_description *system = runner->plan->settings->cluster.system;
+  /* The user of a held cluster may end a node, and so may the request for its stacks. */
+  if (runner->plan->outcome->was_held ||
+      (runner->phase == ENDING && runner->stacks_reason[0] != '\0' && !system->traits.exits_cleanly))
+    return;
   char *description = owner_loss(runner->plan->run, event, system);
   inspector_forget(&runner->inspector);
   if (description && strcmp(document_string(event, "state", ""), "lost") == 0)
@@ -177,9 +182,19 @@ static void handle_node(struct runner *runner, const json_t *event) {
   free(description);
 }
 
-static void handle_replicas(struct runner *runner) {
-  if (runner->phase == COMPARING)
-    runner_enter(runner, ENDING);
+static void handle_replicas(struct runner *runner, const json_t *event) {
+  if (runner->phase != COMPARING)
+    return;
+  runner->hold.do_replicas_differ = !document_boolean(event, "equal", false);
+  if (!document_boolean(event, "comparable", false))
+    runner_want_stacks(runner, "a replica did not catch up");
+  runner_conclude(runner);
+}
+
+static void handle_start(struct runner *runner) {
+  runner->has_started_faults = true;
+  if (runner->phase == RUNNING && runner->overtime.progress_ns == 0)
+    runner_set_deadline(runner, runner->plan->settings->time_ns);
 }
 
 static void handle_healed(struct runner *runner, const json_t *event) {
@@ -201,7 +216,7 @@ static void on_nemesis_line(struct child *child, const char *text) {
   struct runner *runner = child->context;
   json_t *event = json_loads(text, 0, NULL);
   if (!event) {
-    runner_fail(runner, "the nemesis printed invalid JSON: %.200s", text);
+    runner_fail(runner, "the nemesis printed invalid JSON: %s", shortened(text, 200));
     return;
   }
   const char *kind = document_string(event, "event", "");
@@ -246,7 +261,13 @@ static void on_nemesis_line(struct child *child, const char *text) {
   else if (strcmp(kind, "awaiting-clocks") == 0)
     runner_await_clocks(runner);
   else if (strcmp(kind, "replicas") == 0)
-    handle_replicas(runner);
+    handle_replicas(runner, event);
+  else if (strcmp(kind, "dumping") == 0 && runner->phase == COMPARING)
+    runner_extend_comparison(runner);
+  else if (strcmp(kind, "started") == 0)
+    handle_start(runner);
+  else if (strcmp(kind, "processes") == 0)
+    runner_announce_hold(runner, event);
   else if (strcmp(kind, "error") == 0)
     runner_fail(runner, "nemesis: %s", document_string(event, "message", text));
   runner->plan->outcome->out_of_space |= document_boolean(event, "out_of_space", false);
@@ -259,7 +280,7 @@ void runner_fail_on_exit(struct runner *runner, const struct child *child) {
   if (runner->interrupted && child->killed)
     return;
   snprintf(path, sizeof path, "%s/logs/%s.log", runner->plan->run, child->name);
-  char *tail = file_tail(path, 5, "  ");
+  char *tail = log_last_lines(path, 0, INT64_MAX, 5);
   runner_fail(runner,
               "%s exited with %s; last lines of %s:\n"
               "%s",
@@ -381,7 +402,7 @@ static void on_client_line(struct child *child, const char *text) {
   struct runner *runner = client->runner;
   json_t *event = json_loads(text, 0, NULL);
   if (!event) {
-    runner_fail(runner, "%s printed invalid JSON: %.200s", child->name, text);
+    runner_fail(runner, "%s printed invalid JSON: %s", child->name, shortened(text, 200));
     return;
   }
   const char *kind = document_string(event, "event", "");
@@ -447,7 +468,7 @@ static void on_data_client_line(struct child *child, const char *text) {
   struct runner *runner = child->context;
   json_t *event = json_loads(text, 0, NULL);
   if (!event) {
-    runner_fail(runner, "%s printed invalid JSON: %.200s", child->name, text);
+    runner_fail(runner, "%s printed invalid JSON: %s", child->name, shortened(text, 200));
     return;
   }
   if (strcmp(document_string(event, "event", ""), "data-ready") == 0)
@@ -469,7 +490,7 @@ static void on_data_client_ended(struct child *child) {
 
 /* -- Events from the online checker ---------------------------------------------------------------------- */
 
-static void handle_violation(struct runner *runner, const json_t *event) {
+static void handle_violation(struct runner *runner, json_t *event) {
   char delay[COUNT_TEXT_SIZE];
   runner->violated = true;
   const int64_t completed_ns = document_integer(event, "completed_ns", 0);
@@ -477,19 +498,22 @@ static void handle_violation(struct runner *runner, const json_t *event) {
              consistency_phrase(runner->plan->settings->consistency).text,
              duration_text(document_integer(event, "time_ns", 0) - completed_ns, delay),
              document_string(event, "operation", "?"));
+  runner_hold_at_violation(runner, event);
   if (runner->plan->settings->stop_at_first && runner->phase == RUNNING)
     runner_enter(runner, HEALING);
 }
 
 static void on_follower_line(struct child *child, const char *text) {
+  struct runner *runner = child->context;
   json_t *event = json_loads(text, 0, NULL);
   if (event) {
-    runner_note(child->context, json_incref(event));
+    runner_note(runner, json_incref(event));
     if (document_is(event, "event", "violation"))
-      handle_violation(child->context, event);
+      handle_violation(runner, event);
+    if (document_is(event, "event", "followed"))
+      runner->hold.is_history_valid = document_is(event, "verdict", "valid");
     if (document_is(event, "event", "model-failed"))
-      live_print(&((struct runner *)child->context)->live,
-                 "warning: the check during the run has stopped: %s",
+      live_print(&runner->live, "warning: the check during the run has stopped: %s",
                  shown(document_string(event, "message", "")));
   }
   json_decref(event);
@@ -497,7 +521,7 @@ static void on_follower_line(struct child *child, const char *text) {
 
 static void on_follower_ended(struct child *child) {
   struct runner *runner = child->context;
-  if (child->exit_status != 0 || (child->term_signal != 0 && runner->phase < ENDING))
+  if (child->exit_status != 0 || (child->term_signal != 0 && runner->phase < HOLDING))
     runner_fail_on_exit(runner, child);
   runner_advance(runner);
 }

@@ -47,7 +47,7 @@ void runner_fail(struct runner *runner, const char *format, ...) {
   struct runner_outcome *outcome = runner->plan->outcome;
   va_list arguments;
   va_start(arguments, format);
-  vsnprintf(outcome->message, sizeof outcome->message, format, arguments);
+  text_vformat(outcome->message, sizeof outcome->message, format, arguments);
   va_end(arguments);
   outcome->ending = RUNNER_FAILED;
   runner_note(runner, json_pack("{s:s, s:s}", "event", "failed", "message", outcome->message));
@@ -55,7 +55,7 @@ void runner_fail(struct runner *runner, const char *format, ...) {
   /* If the clients are already draining, let them finish: their records are still useful. */
   if (runner->phase < DRAINING)
     runner_enter(runner, DRAINING);
-  else if (runner->phase == COMPARING)
+  else if (runner->phase == COMPARING || runner->phase == HOLDING)
     runner_enter(runner, ENDING);
 }
 

@@ -32,6 +32,7 @@ enum run_phase {
   RECHECKING,
   DRAINING,
   COMPARING,
+  HOLDING,
   ENDING
 };
 
@@ -60,7 +61,7 @@ struct runner_crowd {
 struct runner {
   const struct runner_plan *plan;
   uv_loop_t loop;
-  uv_timer_t tick, deadline;
+  uv_timer_t tick, deadline, log_timer;
   uv_signal_t interrupt, terminate;
   struct child nemesis;
   struct child probe;
@@ -90,6 +91,13 @@ struct runner {
   size_t fault_count;
   bool had_fault, had_network_fault, had_clients_fault, awaited_clocks;
   bool awaits_write; /* the load has begun, but its time counts only from the first successful write */
+  bool has_started_faults;
+  char stacks_reason[100]; /* why the nodes' stacks are saved at the end; "" if they are not */
+  struct {
+    char reason[800];  /* the violation at which the cluster is held; "" before it */
+    json_t *violation; /* the event of the online check, or NULL */
+    bool is_history_valid, do_replicas_differ;
+  } hold;
   size_t crashes;
   struct log_message last_crash;
   int64_t panic_ns; /* the last crash that was a panic; 0 if there was none */
@@ -150,6 +158,26 @@ void runner_start_clients(struct runner *runner);
 /* marks.c: records what relates the run's clock to the nodes' logs. */
 void runner_note_wall_clock(struct runner *runner);
 void runner_note_log_sizes(struct runner *runner);
+void runner_watch_log_sizes(struct runner *runner); /* starts `log_timer` */
+
+/* hangs.c. Call the first when a phase has timed out, and the second when nodes do not do their work. */
+void runner_note_timeout(struct runner *runner, const char *phase_name);
+void runner_want_stacks(struct runner *runner, const char *why);
+/* Asks the nemesis for the wanted stacks. Returns the additional time that its end may take. */
+int64_t runner_request_stacks(struct runner *runner);
+
+/* hold.c. The first two end the load if the cluster is to be held at such a violation. */
+void runner_hold_at_violation(struct runner *runner, json_t *event);
+void runner_hold_at_crash(struct runner *runner, const char *node);
+/* Call this in the phase HOLDING, once the online check has ended. Returns false if there is no reason to
+ * hold. */
+bool runner_begin_hold(struct runner *runner);
+/* Takes the event "processes", and tells the user how to reach the nodes. */
+void runner_announce_hold(struct runner *runner, const json_t *event);
+void runner_end_hold(struct runner *runner);
+
+/* Enters the phase after DRAINING and COMPARING. */
+void runner_conclude(struct runner *runner);
 
 /* recovering.c */
 void runner_begin_recovery(struct runner *runner);

@@ -6,6 +6,8 @@
 #include "harness/run/runner/internal.h"
 #include "harness/store/store.h"
 
+#define LOG_SIZES_MS 50
+
 void runner_note_wall_clock(struct runner *runner) {
   const int64_t wall_ns = time_wall_ns(), now_ns = time_monotonic_ns();
   const time_t seconds = wall_ns / NS_PER_S;
@@ -42,4 +44,14 @@ void runner_note_log_sizes(struct runner *runner) {
   runner->log_bytes = total;
   bytes_free(&sizes);
   bytes_free(&path);
+}
+
+static void on_log_timer(uv_timer_t *timer) {
+  runner_note_log_sizes(timer->data);
+}
+
+void runner_watch_log_sizes(struct runner *runner) {
+  uv_timer_init(&runner->loop, &runner->log_timer);
+  runner->log_timer.data = runner;
+  uv_timer_start(&runner->log_timer, on_log_timer, LOG_SIZES_MS, LOG_SIZES_MS);
 }

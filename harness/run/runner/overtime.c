@@ -37,6 +37,9 @@ bool runner_awaits_faults(struct runner *runner, int64_t limit_ns) {
   const int64_t now_ns = time_running_ns();
   if (runner->awaits_write || runner->violated || has_stopped_serving(runner))
     return false;
+  /* On a busy machine the nemesis may begin late, and a schedule must still get all of --time. */
+  if (!runner->has_started_faults)
+    return time_monotonic_ns() - runner->load_began_ns < runner->plan->settings->time_ns + limit_ns;
   if (runner->overtime.progress_ns == 0) {
     runner->overtime.progress_ns = now_ns;
     child_write(&runner->nemesis, "finish\n");

@@ -41,7 +41,7 @@ void recovery_note_answer(struct recovery *recovery, const char *name, int64_t o
   node->has_clients = true;
   node->refuses |= response_ns > ok_ns;
   if (error[0] != '\0' || ok_ns > node->ok_ns)
-    snprintf(node->error, sizeof node->error, "%s", error);
+    text_format(node->error, sizeof node->error, "%s", error);
   if (ok_ns > node->ok_ns)
     node->ok_ns = ok_ns;
   if (response_ns > node->response_ns)

@@ -13,13 +13,13 @@
 #include "base/process/sockets.h"
 #include "harness/cluster/described/supervisor.h"
 #include "harness/cluster/owner.h"
-#include "harness/cluster/stacks.h"
 #include "harness/common/document.h"
 #include "harness/common/stops.h"
 #include "harness/judge/bounds.h"
 #include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/requested.h"
 #include "harness/run/runner/internal.h"
+#include "harness/store/logs/ending.h"
 #include "harness/store/store.h"
 #include "nemesis/output/output.h"
 #include "workloads/workloads.h"
@@ -37,9 +37,6 @@
 /* After an interrupt, the clients and then the nemesis each get this long before they are killed. */
 #define INTERRUPTED_TIMEOUT_NS (1500 * NS_PER_MS)
 #define HOSTS_INTERRUPTED_TIMEOUT_NS (10 * NS_PER_S) /* allows for restoring each host */
-/* With a system other than the reference master: the time for the stacks of its nodes, and that for Assay's.
- */
-#define STACKS_TIMEOUT_NS (1500 * NS_PER_MS)
 #define TICK_MS 250
 
 static const char *const phase_names[] = {"starting",
@@ -54,6 +51,7 @@ static const char *const phase_names[] = {"starting",
                                           "checking recovery again",
                                           "clients finish",
                                           "comparing replicas",
+                                          "holding the cluster",
                                           "stopping the nodes"};
 
 /* ---- Phases ---- */
@@ -66,6 +64,7 @@ static void finish(struct runner *runner) {
   watch_stop(&runner->watch);
   uv_close((uv_handle_t *)&runner->tick, NULL);
   uv_close((uv_handle_t *)&runner->deadline, NULL);
+  uv_close((uv_handle_t *)&runner->log_timer, NULL);
   uv_close((uv_handle_t *)&runner->interrupt, NULL);
   uv_close((uv_handle_t *)&runner->terminate, NULL);
 }
@@ -182,8 +181,6 @@ static enum service_state state_of_functions(const struct runner *runner, int64_
                                                            : SERVICE_WORKS;
 }
 
-static void write_stacks(struct runner *runner);
-
 /* Declares that the system is not live, unless other runs may have slowed it. */
 static void miss_recovery(struct runner *runner) {
   const int64_t period_ns = runner_recovery_time_ns(runner);
@@ -194,8 +191,7 @@ static void miss_recovery(struct runner *runner) {
     runner_set_deadline(runner, TICK_MS * NS_PER_MS);
     return;
   }
-  if (runner->phase != FINAL)
-    write_stacks(runner);
+  runner_note_timeout(runner, phase_names[runner->phase]);
   const int64_t now_ns = time_monotonic_ns();
   json_t *nodes = recovery_missing(&runner->recovery, now_ns);
   /* A stopped function says more than the nodes that have served nothing, as healthy followers do. */
@@ -244,8 +240,8 @@ static int64_t read_silence_ns(const struct runner *runner) {
  * system reports digests. A replica that has not recovered lags, which digests cannot distinguish from
  * divergence. */
 static bool can_compare(const struct runner *runner) {
-  return !runner->failed && !runner->interrupted && !runner->not_live && runner->cluster_ready &&
-         runner->plan->settings->cluster.system->reports_digest;
+  return !runner->failed && !runner->interrupted && !runner->not_live && runner->hold.reason[0] == '\0' &&
+         runner->cluster_ready && runner->plan->settings->cluster.system->reports_digest;
 }
 
 static bool has_written(const struct runner *runner) {
@@ -273,6 +269,11 @@ static void start_watch(struct runner *runner) {
   watch_start(&runner->watch, &runner->loop, has_bounds ? runner->plan->run : NULL,
               has_bounds ? bounds_stall_ns(settings->availability_response_ns) : TIME_STALL_NS,
               runner_note_stall, runner);
+}
+
+void runner_conclude(struct runner *runner) {
+  const bool may_hold = runner->plan->settings->hold.is_on && !runner->failed && !runner->interrupted;
+  runner_enter(runner, may_hold ? HOLDING : ENDING);
 }
 
 /* Called after every event from a child. */
@@ -311,8 +312,18 @@ void runner_advance(struct runner *runner) {
       runner_enter(runner, DRAINING);
     break;
   case DRAINING:
-    if (runner->clients_running == 0)
-      runner_enter(runner, can_compare(runner) ? COMPARING : ENDING);
+    if (runner->clients_running == 0 && can_compare(runner))
+      runner_enter(runner, COMPARING);
+    else if (runner->clients_running == 0)
+      runner_conclude(runner);
+    break;
+  case HOLDING:
+    if (runner->follower.running || runner->plan->outcome->was_held)
+      break;
+    if (runner_begin_hold(runner))
+      uv_timer_stop(&runner->deadline);
+    else
+      runner_enter(runner, ENDING);
     break;
   case RUNNING:
     if (runner->awaits_write && has_written(runner))
@@ -404,9 +415,13 @@ void runner_enter(struct runner *runner, enum run_phase phase) {
     child_write(&runner->nemesis, "compare\n");
     runner_extend_comparison(runner);
     break;
+  case HOLDING: /* The online check has yet to read the end of the history. */
+    runner_set_deadline(runner, runner->plan->settings->time_budget_ns);
+    break;
   case ENDING:
+    runner_end_hold(runner);
+    runner_set_deadline(runner, end_time_ns(runner) + runner_request_stacks(runner));
     child_write(&runner->nemesis, "end\n");
-    runner_set_deadline(runner, end_time_ns(runner));
     break;
   }
   runner_advance(runner);
@@ -419,33 +434,6 @@ void runner_await_clocks(struct runner *runner) {
     live_print(&runner->live, "waiting for drifted clocks to return to the true time");
   runner->awaited_clocks = true;
   runner_set_deadline(runner, heal_time_ns(runner));
-}
-
-static struct stacks begin_stacks(const struct runner *runner, const char *why) {
-  struct stacks stacks = stacks_begin(runner->plan->run, why);
-  if (!runner->plan->settings->cluster.system->traits.is_self_contained) /* It may have many processes. */
-    stacks.deadline_ns = time_monotonic_ns() + STACKS_TIMEOUT_NS;
-  return stacks;
-}
-
-/* Saves the stack traces of all processes when a phase times out, before any of them is killed. They may show
- * the cause. */
-static void write_stacks(struct runner *runner) {
-  char why[100];
-  snprintf(why, sizeof why, "\"%s\" took too long", phase_names[runner->phase]);
-  stops_catch(); /* The loop does not run meanwhile, so it cannot handle a signal. */
-  struct stacks stacks = begin_stacks(runner, why);
-  stacks_write_masters(&stacks, NULL);
-  stacks = begin_stacks(runner, why);
-  if (runner->nemesis.running)
-    stacks_write(&stacks, runner->nemesis.name, runner->nemesis.process.pid);
-  for (size_t i = 0; i < runner->client_count; i++)
-    if (runner->clients[i].child.running)
-      stacks_write(&stacks, runner->clients[i].child.name, runner->clients[i].child.process.pid);
-  stops_release();
-  watch_note_delay(&runner->watch, "stack traces");
-  if (stops_count() > 0)
-    raise(SIGTERM);
 }
 
 static void fail_to_start(struct runner *runner) {
@@ -466,7 +454,7 @@ static void fail_to_start(struct runner *runner) {
   }
   char path[4096 + 64];
   snprintf(path, sizeof path, "%s/logs/client-0.log", run);
-  char *tail = file_tail(path, 5, "  ");
+  char *tail = log_last_lines(path, 0, INT64_MAX, 5);
   runner_fail(runner,
               "a client had no successful operation within %d s; the nodes' logs are in "
               "%s/nodes; last lines of %s:\n"
@@ -497,10 +485,11 @@ static void end_final_load(struct runner *runner) {
 }
 
 static void on_deadline(struct runner *runner) {
-  const bool is_planned = runner->phase == RUNNING || runner->phase == FINAL || runner->phase == SETTLING;
+  const bool is_planned = runner->phase == RUNNING || runner->phase == FINAL || runner->phase == SETTLING ||
+                          runner->phase == HOLDING;
   const bool may_get_time = runner->phase == RECOVERING || runner->phase == RECHECKING;
   if (!is_planned && !may_get_time && !runner->interrupted)
-    write_stacks(runner);
+    runner_note_timeout(runner, phase_names[runner->phase]);
   switch (runner->phase) {
   case STARTING:
     fail_to_start(runner);
@@ -546,6 +535,9 @@ static void on_deadline(struct runner *runner) {
                 "%s/logs/nemesis.log",
                 runner->plan->run);
     break;
+  case HOLDING:
+    child_kill(&runner->follower);
+    break;
   case ENDING:
     child_kill(&runner->follower); /* not an error: the full history is checked later */
     child_kill(&runner->nemesis);
@@ -576,6 +568,8 @@ void runner_set_deadline(struct runner *runner, int64_t after_ns) {
 
 static void on_tick(uv_timer_t *timer) {
   struct runner *runner = timer->data;
+  if (runner->phase == HOLDING)
+    return;
   struct live_status status = {
       .elapsed_ns = time_monotonic_ns() - (runner->load_began_ns ? runner->load_began_ns : runner->began_ns),
       .violation = runner->violated,
@@ -609,7 +603,6 @@ static void on_tick(uv_timer_t *timer) {
     live_show(&runner->live, &status);
   if (runner->ticks % RATE_WINDOW == 1)
     live_record(runner->progress, &status);
-  runner_note_log_sizes(runner);
   runner_check_space(runner);
   runner_note_crowd(runner);
   runner_watch_comparison(runner);
@@ -622,6 +615,12 @@ static void on_signal(uv_signal_t *handle, int number) {
   (void)number;
   if (runner->interrupted)
     return;
+  /* This is how a hold ends, and nothing is left undone. timeout(1) sends its signal twice. */
+  if (runner->plan->outcome->was_held) {
+    if (runner->phase == HOLDING)
+      runner_enter(runner, ENDING);
+    return;
+  }
   runner->interrupted = runner->plan->outcome->interrupted = true;
   live_print(&runner->live, "interrupted: stopping and checking the history so far (interrupt again to "
                             "abort)");
@@ -630,7 +629,7 @@ static void on_signal(uv_signal_t *handle, int number) {
     runner_enter(runner, HEALING); /* lets the pending operations complete */
   if (runner->phase < DRAINING)
     runner_enter(runner, DRAINING);
-  else if (runner->phase == COMPARING)
+  else if (runner->phase == COMPARING || runner->phase == HOLDING)
     runner_enter(runner, ENDING);
   else
     runner_set_deadline(runner, runner->phase == DRAINING ? drain_time_ns(runner) : end_time_ns(runner));
@@ -690,6 +689,7 @@ int runner_main(void *context) {
   uv_signal_start(&runner.interrupt, on_signal, SIGINT);
   uv_signal_start(&runner.terminate, on_signal, SIGTERM);
   uv_timer_start(&runner.tick, on_tick, TICK_MS, TICK_MS);
+  runner_watch_log_sizes(&runner);
   runner_set_deadline(&runner, ready_timeout_ns(&runner));
   struct sdk_spool spool = {0};
   struct error error = {0};
@@ -708,6 +708,7 @@ int runner_main(void *context) {
   live_record_end(runner.progress);
   json_decref(runner.addresses);
   json_decref(runner.probed);
+  json_decref(runner.hold.violation);
   service_free(&runner.service);
   inspector_free(&runner.inspector);
   if (was_a_child_killed(&runner))

@@ -12,6 +12,7 @@
  *   rechecking  waits until the nodes respond after the final read
  *   draining    waits for the clients to complete their outstanding operations and exit
  *   comparing   compares the state hashes of the replicas
+ *   holding     with `assay replay --hold`, keeps the cluster running until a signal
  *   ending      stops the nodes cleanly
  *
  * A run that is interrupted, fails or is not live continues with `draining` and skips `comparing`. Every

@@ -162,7 +162,7 @@ static void add_to_recent(const struct service *service, struct cell *cell,
   recent.is_pending = report->is_pending || (recent.is_pending && calls == 0);
   cell->recent = recent;
   if (report->failed > 0)
-    snprintf(cell->error, sizeof cell->error, "%s", report->error);
+    text_format(cell->error, sizeof cell->error, "%s", report->error);
 }
 
 static bool has_failures(struct recent recent) {

@@ -9,4 +9,8 @@ struct log_ending log_ending_of(const char *run, const char *node, int64_t from,
 /* Likewise for any log, by its path in the run. */
 struct log_ending log_ending_of_file(const char *run, const char *name, int64_t from, int64_t to);
 
+/* Returns the last lines between two offsets of a process's output, masked and indented, or "". The message
+ * of a panic comes first if a trace has pushed it out of them. The caller frees the text. */
+char *log_last_lines(const char *path, int64_t from, int64_t to, size_t lines);
+
 #endif

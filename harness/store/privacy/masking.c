@@ -21,7 +21,7 @@
 enum mask_scope masking_scope(const char *path) {
   if (fnmatch(STORE_SYSTEM "/*", path, 0) == 0)
     return MASK_SCRIPT;
-  if (fnmatch("*@(log|.txt|.pcap|.pcap.old)", path, FNM_EXTMATCH) == 0)
+  if (fnmatch("*@(log|.txt|.pcap|.pcap.old|logs/dump-*.json)", path, FNM_EXTMATCH) == 0)
     return MASK_LOG;
   return fnmatch("*@(.json|.xml|.md|events.jsonl)", path, FNM_EXTMATCH) == 0 ? MASK_COMMAND : MASK_DATA;
 }

@@ -47,7 +47,7 @@ enum privacy privacy_in_run(const char *path, const struct stat *info) {
        "@(README|REPORT.md|report.html|certificate|diagnostics.txt|explanation.txt|kernel.log|traffic.pcap?(.old))"},
       {S_IFDIR, "@(parts|logs|nodes|system)"},
       {S_IFREG, "@(parts|logs)/*.jsonl"},
-      {S_IFREG, "logs/@(*.log|stacks-*.txt)"},
+      {S_IFREG, "logs/@(*.log|*.txt|dump-*.json)"},
       {S_IFDIR, "nodes/*"},
       {S_IFREG, "nodes/*/?(ssh.)log"}};
   if (privacy_of_name(basename(path), info) != PRIVACY_PUBLIC)

@@ -47,7 +47,7 @@ static void take_act(struct timeline *timeline, const json_t *event) {
   if (!open || !reason)
     return;
   open->partial = true;
-  snprintf(open->reason, sizeof open->reason, "%s", reason);
+  text_format(open->reason, sizeof open->reason, "%s", reason);
 }
 
 /* Returns a count of a heal's evidence, or 0 if it is absent or out of range. */
@@ -68,7 +68,7 @@ static void take_heal(struct timeline_fault *fault, const json_t *event, int64_t
   fault->awaited_failover = document_boolean(event, "awaited_failover", false);
   fault->idle = no_effect != NULL;
   if (no_effect)
-    snprintf(fault->reason, sizeof fault->reason, "%s", no_effect);
+    text_format(fault->reason, sizeof fault->reason, "%s", no_effect);
 }
 
 static void take_fault(struct timeline *timeline, json_t *event, int64_t time_ns) {
@@ -88,7 +88,7 @@ static void take_fault(struct timeline *timeline, json_t *event, int64_t time_ns
   fault.skipped = strcmp(phase, "skipped") == 0;
   if (!fault.skipped && strcmp(phase, "installed") != 0)
     return;
-  snprintf(fault.reason, sizeof fault.reason, "%s", document_string(event, "reason", ""));
+  text_format(fault.reason, sizeof fault.reason, "%s", document_string(event, "reason", ""));
   fault.lacking = document_boolean(event, "lacking", false);
   fault.schedule_entry = document_integer(event, "told", 0);
   fault.optional = document_boolean(event, "optional", false);
@@ -223,7 +223,7 @@ static void take_final_read(struct timeline_final_read *read, const json_t *even
   if (unread == 0)
     return;
   snprintf(read->node, sizeof read->node, "%s", document_string(event, "node", "the cluster"));
-  snprintf(read->error, sizeof read->error, "%s", document_string(event, "error", "unknown"));
+  text_format(read->error, sizeof read->error, "%s", document_string(event, "error", "unknown"));
 }
 
 static void take_data_read(struct timeline_data *data, const json_t *event) {
@@ -232,7 +232,7 @@ static void take_data_read(struct timeline_data *data, const json_t *event) {
   data->lost += document_integer(event, "lost", 0);
   data->unread += document_integer(event, "unread", 0);
   if (data->error[0] == '\0')
-    snprintf(data->error, sizeof data->error, "%s", document_string(event, "error", ""));
+    text_format(data->error, sizeof data->error, "%s", document_string(event, "error", ""));
 }
 
 static void take_replicas(struct timeline *timeline, const json_t *event) {
@@ -295,12 +295,13 @@ static void take(struct timeline *timeline, json_t *event) {
   else if (strcmp(kind, "data-read") == 0)
     take_data_read(&timeline->data, event);
   else if (strcmp(kind, "data-lost") == 0 && timeline->data.loss[0] == '\0')
-    snprintf(timeline->data.loss, sizeof timeline->data.loss, "%s", document_string(event, "message", "?"));
+    text_format(timeline->data.loss, sizeof timeline->data.loss, "%s",
+                document_string(event, "message", "?"));
   else if (strcmp(kind, "duplicate-id") == 0)
-    snprintf(timeline->duplicate_id, sizeof timeline->duplicate_id, "%s",
-             document_string(event, "message", "?"));
+    text_format(timeline->duplicate_id, sizeof timeline->duplicate_id, "%s",
+                document_string(event, "message", "?"));
   else if (strcmp(kind, "members") == 0)
-    snprintf(timeline->members, sizeof timeline->members, "%s", document_string(event, "message", "?"));
+    text_format(timeline->members, sizeof timeline->members, "%s", document_string(event, "message", "?"));
   else if (strcmp(kind, "replicas") == 0)
     take_replicas(timeline, event);
   else if (strcmp(kind, "notice") == 0)
@@ -497,6 +498,7 @@ int timeline_read(const char *path, struct timeline *timeline, struct error *err
     }
     if (json_is_object(event)) {
       take(timeline, event);
+      timeline->began_ns = timeline->began_ns ?: document_integer(event, "time_ns", 0);
       timeline->event_count++;
     } else if (timeline->defect_line == 0) {
       timeline->defect_line = line;

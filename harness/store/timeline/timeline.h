@@ -157,6 +157,7 @@ struct timeline {
   json_t *cold_locks;   /* The events of workloads/cold_lock.h, or NULL */
   json_t *followers;    /* {NODE: whether it followed the others again} (run/runner/rejoin.h); may be NULL */
   size_t event_count;
+  int64_t began_ns;   /* The time of the first event */
   size_t defect_line; /* The first malformed or unterminated line, from 1; 0 if there is none */
   /* The remaining fields are derived from the events. */
   size_t elections; /* Number of new terms with a primary, not counting the first */

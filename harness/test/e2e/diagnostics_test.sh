@@ -24,9 +24,7 @@ stacks=$run/logs/stacks-n2.txt
 grep -qs 'T (stopped)' "$stacks" || fail "$stacks does not show that n2 was stopped: $(cat "$stacks")"
 grep -qs 'waiting for the cluster to recover' "$stacks" || fail "$stacks does not name the phase of the run"
 if have eu-stack; then
-  for name in n2 nemesis client-0; do
-    grep -qs ' uv_run' "$run/logs/stacks-$name.txt" || fail "no call stack of $name: $(cat "$run/logs/stacks-$name.txt")"
-  done
+  grep -qs ' uv_run' "$stacks" || fail "no call stack of n2: $(cat "$stacks")"
 fi
 grep -q '^logs/stacks-n2.txt' "$run/diagnostics.txt" || fail "not in diagnostics.txt: $(cat "$run/diagnostics.txt")"
 grep -q 'diagnostics.txt' "$scratch/hung" || fail "the summary does not name diagnostics.txt"

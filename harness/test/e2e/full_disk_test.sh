@@ -77,7 +77,7 @@ status=$?
 [ $status -eq 3 ] || fail "exited with $status: $output"
 grep -qE 'No verdict' <<<"$output" || fail "a failure must not look like a verdict: $output"
 grep -qiE 'no space left' <<<"$output" || fail "the output does not report the full disk: $output"
-recorded=$({ cat "$store"/full/*/parts/client-*.jsonl; history_of "$store"/full/*; } 2>/dev/null | wc -l)
+recorded=$({ cat "$store"/full/2*/parts/client-*.jsonl; history_of "$store"/full/2*; } 2>/dev/null | wc -l)
 [ "$recorded" -ge 1000 ] || fail "only $recorded lines of history were kept: $output"
 expect_nothing_left "after a full disk"
 umount -l "$store" 2>/dev/null

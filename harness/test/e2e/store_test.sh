@@ -28,7 +28,7 @@ answers() {
     "$assay" export "$name" | cksum
     "$assay" shrink "$name" --output shrunk.jsonl
   done
-  "$assay" check store/*/*/history.jsonl --json 2>/dev/null | jq -c 'select(.file | contains("killed") | not) | [.file, .verdict]'
+  "$assay" check store/*/2*/history.jsonl --json 2>/dev/null | jq -c 'select(.file | contains("killed") | not) | [.file, .verdict]'
   "$ASSAY_BIN/assay-verify" "$good/history.jsonl" "$good/certificate"
   "$assay" report "$bad/history.jsonl"
 }

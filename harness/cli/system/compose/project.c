@@ -11,8 +11,8 @@
 #define NAME "^[[:alnum:]_][[:alnum:]_.-]{0,59}$"
 
 int project_refuse(const struct project *project, const char *service, const char *key, const char *cause) {
-  return error_set(project->error, ERR_BAD_INPUT, "%s: services.%.60s.%s %s", project->request->file,
-                   shown(service), key, cause);
+  return error_set(project->error, ERR_BAD_INPUT, "%s: services.%s.%s %s", project->request->file,
+                   shortened(shown(service), 60), key, cause);
 }
 
 void project_omit(struct project *project, const char *service, const char *text) {
@@ -375,8 +375,8 @@ int project_read(struct project *project) {
   json_t *services = json_object_get(project->document, "services"), *keys;
   for (size_t i = 0; i < selected.count && status == 0; i++)
     if (!json_object_get(services, selected.items[i]))
-      status = error_set(project->error, ERR_BAD_INPUT, "--services: %s has no service '%.60s'",
-                         project->request->file, shown(selected.items[i]));
+      status = error_set(project->error, ERR_BAD_INPUT, "--services: %s has no service '%s'",
+                         project->request->file, shortened(shown(selected.items[i]), 60));
   const char *name;
   json_t *waiting = json_object();
   json_object_foreach(services, name, keys) {
