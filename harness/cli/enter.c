@@ -103,8 +103,13 @@ static struct words command_of_system(const struct entering *entering) {
   words_add(&variables, "TIMEOUT=%.3f", (double)document_integer(entering->held, "timeout_ns", 0) / NS_PER_S);
   set_variables(&variables);
   words_free(&variables);
-  return system_client_command(system, system->client, addresses, system_serving_nodes(system, size),
-                               entering->node);
+  /* A client expects a pipe, but the requests may come from a terminal or a file. */
+  struct bytes script = {};
+  bytes_append_format(&script, "cat | { %s\n}", system->client);
+  const struct words command = system_client_command(system, (const char *)script.data, addresses,
+                                                     system_serving_nodes(system, size), entering->node);
+  bytes_free(&script);
+  return command;
 }
 
 static struct words command_of_user(const struct entering *entering, const json_t *process) {

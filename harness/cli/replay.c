@@ -20,7 +20,7 @@ struct replay_settings {
   struct replay_request request;
   int64_t tries; /* 0 if not given */
   double risk;   /* 0 if not given */
-  bool holds, json;
+  bool json;
   struct settings run; /* The target of `passed_flags` */
 };
 
@@ -71,11 +71,15 @@ static struct hold hold_of(const struct replayed *replayed) {
 static int replay_once(struct single_try *try, const struct replay_settings *settings) {
   const struct replayed *replayed = try->replayed;
   const struct run_observer observer = {compare_with_original, try,
-                                        settings->holds ? hold_of(replayed) : (struct hold){}};
+                                        settings->request.holds ? hold_of(replayed) : (struct hold){}};
   struct words words =
       replayed_words(replayed, replayed_schedule(replayed), replayed_time_ns(replayed), settings->json);
   if (observer.hold.at_history)
     words_add(&words, "--online");
+  /* The user waits for the verdict after Ctrl-C. The reference master fails a run if it exits late. */
+  if (settings->request.holds && settings->run.last_stop_ns == 0 &&
+      document_string(replayed->parameters, "system", NULL))
+    words_add(&words, "--last-stop=500ms");
   if (settings->run.verbose)
     words_add(&words, "--verbose");
   const int exit_code = run_observed((int)words.count - 1, words.items + 1, &observer);
@@ -92,7 +96,7 @@ static int replay_here(const struct replayed *replayed, const struct replay_sett
             settings->tries);
     exit_code = replay_once(&try, settings);
   }
-  if (settings->holds && !try.is_last && exit_code <= EXIT_UNKNOWN)
+  if (settings->request.holds && !try.is_last && exit_code <= EXIT_UNKNOWN)
     fprintf(stderr, "assay replay: no cluster was held; --tries N repeats the run until one is\n");
   return exit_code;
 }
@@ -171,7 +175,7 @@ static int check_flags(struct replay_settings *settings, struct error *error) {
     return error_set(
         error, ERR_BAD_INPUT,
         "--confirm relies on a rate that was measured with the recorded times: omit --time and --final");
-  if (settings->holds && (request->confirms || request->jobs))
+  if (settings->request.holds && (request->confirms || request->jobs))
     return error_set(error, ERR_BAD_INPUT, "--hold keeps one cluster for you: omit --confirm and --jobs");
   return 0;
 }
@@ -192,8 +196,8 @@ static int replay(void *context, struct error *error) {
                                                 .json = settings->json},
                      error);
   else
-    status = settings->tries > 1 && !settings->holds ? replay_often(&replayed, settings)
-                                                     : replay_here(&replayed, settings);
+    status = settings->tries > 1 && !settings->request.holds ? replay_often(&replayed, settings)
+                                                             : replay_here(&replayed, settings);
   replayed_close(&replayed);
   words_free(&settings->request.flags);
   return status;
@@ -208,7 +212,7 @@ int replay_command(int argc, char **argv) {
        1, TRIES_MAX},
       {"confirm", FLAG_BOOL, &settings.request.confirms, NULL,
        "replay until the violation recurs or is unlikely to remain", 0, 0},
-      {"hold", FLAG_BOOL, &settings.holds, NULL,
+      {"hold", FLAG_BOOL, &settings.request.holds, NULL,
        "keep the cluster running at the violation, for a client or a debugger, until Ctrl-C", 0, 0},
       {"risk", FLAG_DOUBLE, &settings.risk, "P",
        "the accepted probability that --confirm misses the bug (default 0.01)", 1e-9, 0.5},

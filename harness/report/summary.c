@@ -269,18 +269,16 @@ static void print_check(FILE *out, const json_t *result) {
   print_online(out, result);
 }
 
-/* Names the stacks of the nodes that have not recovered, or else of all. */
+/* Names the stacks of the nodes that are wrong, or else of all. */
 static void print_stacks(FILE *out, const json_t *result, const char *run) {
-  const json_t *missing = json_object_get(result, "not_recovered");
   const char *label = "stacks";
+  bool has_suspect = false;
+  for (int number = 1; number <= CLUSTER_NODES_MAX; number++)
+    has_suspect |= result_suspects_node(result, number);
   for (int number = 1; number <= CLUSTER_NODES_MAX; number++) {
-    char node[16], name[64];
-    snprintf(node, sizeof node, "n%d", number);
-    snprintf(name, sizeof name, "logs/stacks-%s.txt", node);
-    bool is_wanted = json_array_size(missing) == 0;
-    for (size_t i = 0; i < json_array_size(missing); i++)
-      is_wanted |= document_is(json_array_get(missing, i), "node", node);
-    if (!is_wanted || !directory_holds(run, name))
+    char name[64];
+    snprintf(name, sizeof name, "logs/stacks-n%d.txt", number);
+    if ((has_suspect && !result_suspects_node(result, number)) || !directory_holds(run, name))
       continue;
     fprintf(out, "%-8s %s/%s\n", label, shown(run), name);
     label = "";

@@ -64,7 +64,7 @@ Test(divergence, each_form_of_a_dump_names_its_first_difference) {
   expect_first("'a=1\\nb=\\\\n'", "'a=1\\nb=2'", 2, "in an item: ");
   expect_first("{'a':1}", "[]", 1, "in the whole dump");
   expect_first("{'db':{'password':'first-long-secret'}}", "{'db':{'password':'other-long-secret'}}", 1,
-               "'password':'**");
+               "'password':'XXXXXXXXXXXXXXXXX'}, which differ where they are masked");
 }
 
 Test(divergence, the_count_is_that_of_the_changed_entries) {
@@ -102,8 +102,8 @@ static void add_call(struct history *history, const char *function, const char *
                                  .key = text_of(json_key),
                                  .value = text_of(json_value)};
   const int64_t time_ns = 10 * (int64_t)(history->count + 1);
-  history_complete(history, history_invoke(history, 0, 0, &call, time_ns), outcome, &(struct answer){},
-                   time_ns + 1);
+  history_complete(history, history_invoke(history, 0, 0, &call, time_ns), outcome,
+                   &(struct answer){outcome == OUTCOME_OK ? ANSWER_OK : ANSWER_REFUSED}, time_ns + 1);
   free(json_key);
   free(json_value);
 }

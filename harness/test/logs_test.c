@@ -95,7 +95,7 @@ Test(logs, a_flood_hides_neither_a_key_nor_a_rare_line_and_every_line_is_counted
   struct printed printed = merge((struct logs_request){});
   cr_expect(has(&printed, "n1 applied k0-7 at") && has(&printed, "n2 applied k0-7 at"));
   cr_expect(has(&printed, "n2 restored a snapshot\n"));
-  cr_expect(has(&printed, "n2 password=*") && !has(&printed, "secret-word"), "%s", printed.text.data);
+  cr_expect(has(&printed, "n2 password=X") && !has(&printed, "secret-word"), "%s", printed.text.data);
   cr_expect(has(&printed, "[1] done: read on \"k0-7\""));
   cr_expect_lt(printed.lines, 50);
   cr_expect_eq(printed.lines + printed.omitted, total);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "harness/campaign/replay/violation_time.h"
 #include "harness/common/document.h"
 #include "harness/judge/class.h"
 #include "harness/judge/recurrence.h"
@@ -141,6 +142,29 @@ static int change_speed(struct replayed *replayed, struct error *error) {
   return document_write(replayed->schedule_path, stretched, error);
 }
 
+/* A fault that ends before the online check has seen the violation could repair the state that is to be held.
+ * A run with
+ * --stop-at-first has even ended its faults at just that time. */
+#define HOLD_MARGIN_MS 3000
+static int prolong_faults(struct replayed *replayed, struct error *error) {
+  const int64_t violation_ms = violation_time_of(replayed).first_ms;
+  bool has_changed = false;
+  json_t *fault;
+  size_t i;
+  json_array_foreach(json_object_get(replayed->schedule, "faults"), i, fault) {
+    const int64_t at_ms = document_integer(fault, "at_ms", 0), for_ms = document_integer(fault, "for_ms", 0);
+    if (at_ms < 0 || at_ms >= violation_ms || for_ms < violation_ms - at_ms || for_ms > INT32_MAX)
+      continue;
+    document_set(fault, "for_ms", for_ms + HOLD_MARGIN_MS);
+    has_changed = true;
+  }
+  if (!has_changed)
+    return 0;
+  free(replayed->schedule_path);
+  replayed->schedule_path = path_join(replayed->run, "schedule-held.json");
+  return document_write(replayed->schedule_path, replayed->schedule, error);
+}
+
 int replayed_open(const struct replay_request *request, struct replayed *replayed, struct error *error) {
   *replayed = (struct replayed){.request = request};
   int status = jobs_parse(request->jobs, &replayed->jobs, error)
@@ -171,10 +195,13 @@ int replayed_open(const struct replay_request *request, struct replayed *replaye
                                                      .is_own = request->is_own},
                             &replayed->flags, error);
   }
-  if (status == 0 && request->speed != 0)
-    status = change_speed(replayed, error);
   if (status == 0 && request->class)
     status = choose_class(replayed, error);
+  if (status == 0 && request->holds && replayed->violation && replayed->is_recorded_schedule &&
+      class_check(replayed->violation) == CHECK_HISTORY)
+    status = prolong_faults(replayed, error);
+  if (status == 0 && request->speed != 0)
+    status = change_speed(replayed, error);
   if (status != 0)
     replayed_close(replayed);
   return status;

@@ -20,6 +20,7 @@ struct replay_request {
   bool changes_rate;    /* True if one of them makes the violation more or less likely */
   int64_t speed;        /* Replaces the recorded --speed; 0 if not given */
   bool confirms;        /* True for --confirm, which may choose the shrunk schedule */
+  bool holds;           /* True for --hold */
   bool trust;           /* True if the user passed --trust */
   bool is_own;          /* True if this command has made the run, which then needs no review */
 };

@@ -27,6 +27,8 @@ static void append_values(struct bytes *out, const json_t *entry, const char *be
     const size_t holders = take_holders(out, left, value);
     bytes_append_format(out, " %s %s", holders == 1 ? "has" : "have",
                         shown(json_string_value(value) ?: "none"));
+    if (holders == json_object_size(json_object_get(entry, "values")))
+      bytes_append_format(out, ", which differ where they are masked or cut");
     json_decref(value);
   }
   json_decref(left);
@@ -72,7 +74,7 @@ char *divergence_text(const json_t *result) {
     bytes_append_format(&out,
                         "The replicas differ in %s %s. Below each are the writes that last touched it.\n",
                         COUNT_TEXT(count), count == 1 ? "entry" : "entries");
-  else if (count == 0)
+  else if (count == 0 && json_object_size(json_object_get(differences, "missing")) == 0)
     bytes_append_format(&out, "The dumps are equal, so the digest covers something that the dump lacks.\n");
   else if (!differences && document_is(result, "replicas", "diverged") && json_object_get(result, "system"))
     bytes_append_format(&out,

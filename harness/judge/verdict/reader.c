@@ -1,5 +1,6 @@
 #include "harness/judge/verdict/reader.h"
 
+#include "harness/common/document.h"
 #include "harness/judge/verdict/internal.h"
 #include "harness/judge/verdict/upgrade.h"
 
@@ -36,4 +37,20 @@ bool result_violates(const json_t *result, enum check check) {
   const bool violates = judgement_find(&judgement, check, IS_VIOLATED) != NULL;
   judgement_free(&judgement);
   return violates;
+}
+
+bool result_suspects_node(const json_t *result, int number) {
+  const json_t *replicas = json_object_get(result, "replica_nodes"),
+               *own = json_array_get(replicas, (size_t)number - 1), *node;
+  size_t i, alike = 0;
+  char name[16];
+  snprintf(name, sizeof name, "n%d", number);
+  json_array_foreach(json_object_get(result, "not_recovered"), i, node) {
+    if (document_is(node, "node", name))
+      return true;
+  }
+  json_array_foreach(replicas, i, node) {
+    alike += strcmp(document_string(node, "hash", ""), document_string(own, "hash", "")) == 0;
+  }
+  return own && 2 * alike <= json_array_size(replicas);
 }

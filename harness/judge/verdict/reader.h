@@ -8,6 +8,8 @@
 struct judgement result_judgement(const json_t *result);
 enum check result_check(const json_t *result); /* Returns that of the lead. */
 bool result_violates(const json_t *result, enum check check);
+/* Returns true if the node, from 1, has not recovered, or lacks the data that most nodes have. */
+bool result_suspects_node(const json_t *result, int number);
 
 /* ---- Findings as text (remarks.c) ---- */
 

@@ -109,26 +109,9 @@ static void add_election(struct moments *moments, const struct timeline *timelin
   }
 }
 
-/* Returns true if the node has not recovered, or has data that most others do not have. */
-static bool is_suspect(const json_t *result, int number) {
-  const json_t *replicas = json_object_get(result, "replica_nodes"),
-               *own = json_array_get(replicas, (size_t)number - 1), *node;
-  size_t i, alike = 0;
-  char name[16];
-  snprintf(name, sizeof name, "n%d", number);
-  json_array_foreach(json_object_get(result, "not_recovered"), i, node) {
-    if (document_is(node, "node", name))
-      return true;
-  }
-  json_array_foreach(replicas, i, node) {
-    alike += strcmp(document_string(node, "hash", ""), document_string(own, "hash", "")) == 0;
-  }
-  return own && 2 * alike <= json_array_size(replicas);
-}
-
 static bool hits_suspect(const struct logs_source *source, const struct timeline_fault *fault) {
   for (int number = 1; number <= CLUSTER_NODES_MAX && !fault->skipped; number++)
-    if (is_suspect(source->result, number) && timeline_fault_hits(source->timeline, fault, number))
+    if (result_suspects_node(source->result, number) && timeline_fault_hits(source->timeline, fault, number))
       return true;
   return false;
 }

@@ -11,7 +11,7 @@ echo 'log-errors Fatal|SIGABRT|goroutine' >>mirror/system
 stacks=$store/latest/logs/stacks-n2.txt
 
 hangs() {
-  expect 1 'stacks +/.*/logs/stacks-n2.txt' "$assay" run --system ./mirror --store "$store" --nemesis none --time 2s --live-within 2s \
+  expect 1 'stacks +/.*/logs/stacks-n2.txt' "$assay" run --system ./mirror --store "$store" --nemesis none --time 3s --live-within 2s \
     --clients 6 --client-processes 1 --rate 200 --last-stop 200ms
   expect 0 true jq -e '[.findings[] | select(.status == "violated").check] == ["liveness"] and .crashes.count == 0' "$store/latest/result.json"
   [ ! -e "$store/latest/logs/stacks-nemesis.txt" ] || fail "Assay saved its own stacks"

@@ -17,6 +17,7 @@ PORT = int(os.environ["PORT"])
 BUG = os.environ.get("BUG") if os.environ["NAME"] == "n2" else None
 lock = threading.Lock()
 data, kept = {}, {}
+started = time.monotonic()
 
 
 def call(host, request, timeout):
@@ -31,7 +32,7 @@ def ask_primary(request):
 
 def install_copy(copy):
     with lock:
-        if BUG == "deadlock" and len(copy) > 3:
+        if BUG == "deadlock" and copy and time.monotonic() > started + 2:
             lock.acquire()
         for key in data.keys() - copy.keys():
             if BUG == "keeps" and not kept:
