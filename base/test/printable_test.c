@@ -60,7 +60,9 @@ Test(printable, every_function_escapes_random_text) {
       cr_assert(is_printable(all[i], strlen(all[i])), "%s", all[i]);
     const size_t room = 1 + random_below(&random, 20);
     const size_t cut = shown_copy(copy, room, text, false);
-    cr_assert(cut < room && copy[cut] == '\0' && strncmp(all[0], copy, cut) == 0);
+    const size_t mark = length >= room && room >= sizeof CUT_MARK ? strlen(CUT_MARK) : 0;
+    cr_assert(mark == 0 || strcmp(copy + cut - mark, CUT_MARK) == 0);
+    cr_assert(cut < room && copy[cut] == '\0' && strncmp(all[0], copy, cut - mark) == 0);
     cr_assert(is_printable(copy, cut), "truncated inside a character");
   }
 }

@@ -23,6 +23,7 @@
 #include "systems/description.h"
 
 #define HOLD_POLL_NS (100 * NS_PER_MS)
+#define KILL_DESCENDANTS_NS (2 * NS_PER_S)
 #define EXIT_CANNOT_RUN 127
 #define SIGNAL_EXIT_BASE 128
 
@@ -171,6 +172,18 @@ static int await_command(const struct entering *entering, pid_t child) {
   return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : SIGNAL_EXIT_BASE + WTERMSIG(wait_status);
 }
 
+/* Without a pid namespace, nothing else ends what the command has left. As their reaper, this process finds
+ * them all. */
+static void kill_descendants(void) {
+  const int64_t deadline_ns = time_running_ns() + KILL_DESCENDANTS_NS;
+  while (waitpid(-1, NULL, WNOHANG) >= 0 && time_running_ns() < deadline_ns) {
+    const struct processes left = processes_below(getpid());
+    for (size_t i = 0; i < left.count; i++)
+      if (left.pids[i] != getpid())
+        kill(left.pids[i], SIGKILL);
+  }
+}
+
 static int run_in_cluster(const struct entering *entering, struct error *error) {
   const json_t *process = json_array_get(json_object_get(node_at(entering, entering->node), "processes"), 0);
   const pid_t sandbox = (pid_t)document_integer(entering->held, "sandbox", 0);
@@ -188,14 +201,19 @@ static int run_in_cluster(const struct entering *entering, struct error *error) 
   /* The terminal sends these to the command too, and a debugger goes on after them. */
   signal(SIGINT, SIG_IGN);
   signal(SIGQUIT, SIG_IGN);
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
   const pid_t child = fork();
   if (child == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     execute(command.items, has_other_pids);
   }
   words_free(&command);
-  return child < 0 ? error_set_errno(error, ERR_IO, "cannot start a process")
-                   : await_command(entering, child);
+  if (child < 0)
+    return error_set_errno(error, ERR_IO, "cannot start a process");
+  const int exit_code = await_command(entering, child);
+  if (!has_other_pids)
+    kill_descendants();
+  return exit_code;
 }
 
 static int enter(void *context, struct error *error) {

@@ -16,6 +16,7 @@
 #include "harness/judge/divergence/divergence.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/judge/verdict/reader.h"
+#include "harness/report/summary.h"
 #include "harness/store/store.h"
 #include "histories/recorded.h"
 
@@ -172,6 +173,16 @@ static void print_other_violation(const json_t *result) {
   }
 }
 
+static void print_leads(const struct checked *checked) {
+  char *differences = divergence_text(checked->run), *beside = checked_sibling_path(checked->path, "."),
+       *run = realpath(beside, NULL);
+  printf("\n%s%s", differences, differences[0] != '\0' ? "\n" : "");
+  summary_print_leads(stdout, checked->run, run ?: beside);
+  free(differences);
+  free(beside);
+  free(run);
+}
+
 struct explain_settings {
   const char *store, *of;
   struct check_flags check;
@@ -207,10 +218,8 @@ static int explain(void *context, struct error *error) {
     checked_print_good(&checked);
     print_other_violation(checked.run);
   }
-  char *differences = divergence_text(checked.run);
-  if (!settings->json && differences[0] != '\0')
-    printf("\n%s", differences);
-  free(differences);
+  if (!settings->json && result_is_invalid(checked.run))
+    print_leads(&checked);
   exit_code = verdict_exit_code(checked.result.verdict);
   checked_close(&checked);
   return exit_code;

@@ -10,6 +10,7 @@
 #include "harness/report/logs/logs.h"
 #include "harness/store/privacy/masking.h"
 #include "harness/store/store.h"
+#include "histories/canonical.h"
 
 #define NOT_GIVEN (-1)
 
@@ -24,21 +25,25 @@ struct printer {
   const struct logs_source *source;
   bool has_colours;
   int64_t time_ns; /* Many rows share a time, so its text is kept. */
-  char time[2 * EXPLANATION_TIME_SIZE];
+  char time[EXPLANATION_TIME_SIZE];
+  struct bytes line;
+  bool has_printed;
 };
 
 static bool print_json(void *context, const struct logs_row *row) {
-  const struct logs_source *source = ((const struct printer *)context)->source;
-  json_t *object =
-      json_pack("{s:s, s:o*, s:o}", "kind", logs_row_kinds[row->kind], "node",
-                row->node > 0 ? json_sprintf("n%d", row->node) : NULL, "text", document_text(row->text));
+  struct printer *printer = context;
+  struct bytes *line = &printer->line;
+  bytes_clear(line);
+  bytes_append_format(line, "{\"kind\":\"%s\"", logs_row_kinds[row->kind]);
+  if (row->node > 0)
+    bytes_append_format(line, ",\"node\":\"n%d\"", row->node);
   if (row->time_ns != LOG_UNDATED)
-    document_set(object, "at_ns", row->time_ns - source->zero_ns);
-  if (row->names_key)
-    json_object_set_new(object, "names_key", json_true());
-  json_dumpf(object, stdout, JSON_COMPACT);
-  putchar('\n');
-  json_decref(object);
+    bytes_append_format(line, ",\"at_ns\":%lld", (long long)(row->time_ns - printer->source->zero_ns));
+  bytes_append_format(line, "%s,\"text\":", row->names_key ? ",\"names_key\":true" : "");
+  canonical_write_string(text_of(as_utf8(row->text)), line);
+  bytes_append(line, "}\n", 2);
+  fwrite(line->data, 1, line->size, stdout);
+  printer->has_printed = true;
   return !ferror(stdout);
 }
 
@@ -59,6 +64,7 @@ static bool print_text(void *context, const struct logs_row *row) {
   const bool is_event = row->kind != LOGS_LINE && row->kind != LOGS_OMITTED,
              is_bold = is_event && printer->has_colours;
   char node[16] = "";
+  printer->has_printed = true;
   if (row->node > 0)
     snprintf(node, sizeof node, "n%d", row->node);
   printf("%s%10s  %-2s %s %s%s\n", is_bold ? "\033[1m" : "", time_text(printer, row->time_ns), node,
@@ -113,8 +119,12 @@ static int print_run(const char *run, const struct logs_request *request, bool j
   if (status == 0) {
     const struct logs_source source = {run, &timeline, result, counterexample,
                                        timeline.load_began_ns ?: timeline.began_ns};
-    logs_merge(&source, request, json ? print_json : print_text,
-               &(struct printer){&source, terminal_colours(stdout), LOG_UNDATED});
+    struct printer printer = {&source, terminal_colours(stdout), LOG_UNDATED};
+    logs_merge(&source, request, json ? print_json : print_text, &printer);
+    if (!printer.has_printed)
+      fprintf(stderr,
+              "assay logs: nothing was recorded in that time; times count from the start of the load\n");
+    bytes_free(&printer.line);
   }
   history_free(counterexample);
   timeline_free(&timeline);

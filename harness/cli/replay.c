@@ -33,16 +33,18 @@ static const struct settings nothing_given = {.final_ns = -1};
 
 struct single_try {
   const struct replayed *replayed;
-  bool is_last; /* It was held or interrupted. */
+  bool was_held, was_interrupted, has_recurred;
 };
 
 static void compare_with_original(void *context, json_t *result, FILE *out) {
   struct single_try *try = context;
   const struct replayed *replayed = try->replayed;
-  try->is_last = document_boolean(result, "held", false) || document_boolean(result, "interrupted", false);
+  try->was_held = document_boolean(result, "held", false);
+  try->was_interrupted = document_boolean(result, "interrupted", false);
   if (!replayed->violation)
     return;
   const bool recurred = class_recurs(replayed->violation, result);
+  try->has_recurred = recurred;
   json_object_set_new(result, "recurred", json_integer(recurred));
   tries_print_class(out, replayed, result, "\nThis is ", ".\n");
   if (!recurred && (result_is_invalid(result) || result_verdict(result) == RUN_VALID))
@@ -76,10 +78,6 @@ static int replay_once(struct single_try *try, const struct replay_settings *set
       replayed_words(replayed, replayed_schedule(replayed), replayed_time_ns(replayed), settings->json);
   if (observer.hold.at_history)
     words_add(&words, "--online");
-  /* The user waits for the verdict after Ctrl-C. The reference master fails a run if it exits late. */
-  if (settings->request.holds && settings->run.last_stop_ns == 0 &&
-      document_string(replayed->parameters, "system", NULL))
-    words_add(&words, "--last-stop=500ms");
   if (settings->run.verbose)
     words_add(&words, "--verbose");
   const int exit_code = run_observed((int)words.count - 1, words.items + 1, &observer);
@@ -90,14 +88,19 @@ static int replay_once(struct single_try *try, const struct replay_settings *set
 /* With --hold, the tries run in this process, which has the terminal. */
 static int replay_here(const struct replayed *replayed, const struct replay_settings *settings) {
   struct single_try try = {replayed};
-  int exit_code = replay_once(&try, settings);
-  for (int64_t count = 1; count < settings->tries && !try.is_last && exit_code <= EXIT_UNKNOWN; count++) {
+  int exit_code;
+  for (int64_t count = 1;; count++) {
+    exit_code = replay_once(&try, settings);
+    if (!settings->request.holds || try.was_held || try.was_interrupted || exit_code > EXIT_UNKNOWN)
+      return exit_code;
+    if (try.has_recurred || count >= settings->tries)
+      break;
     fprintf(settings->json ? stderr : stdout, "\ntry %" PRId64 " of %" PRId64 "\n", count + 1,
             settings->tries);
-    exit_code = replay_once(&try, settings);
   }
-  if (settings->request.holds && !try.is_last && exit_code <= EXIT_UNKNOWN)
-    fprintf(stderr, "assay replay: no cluster was held; --tries N repeats the run until one is\n");
+  fprintf(stderr, "assay replay: no cluster was held%s\n",
+          try.has_recurred ? ", because the violation showed only when it had ended"
+                           : "; --tries N repeats the run until one is");
   return exit_code;
 }
 

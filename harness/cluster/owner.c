@@ -19,6 +19,7 @@
 #include "harness/store/store.h"
 
 #define LOG_LINES_SHOWN 10
+#define HURRIED_STOP_NS (500 * NS_PER_MS)
 /* Limit on the log excerpts of all nodes together, because a run's error message has a limited size. */
 #define LOGS_SHOWN_BYTES 2800
 
@@ -130,6 +131,11 @@ void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns) 
 
 void owner_hold(struct owner *owner) {
   nemesis_hold(owner->nemesis);
+}
+
+void owner_hurry(struct owner *owner) {
+  if (owner->options.last_stop_ns == 0 && !owner->options.cluster->system->traits.exits_cleanly)
+    owner->options.last_stop_ns = HURRIED_STOP_NS;
 }
 
 void owner_report_processes(struct owner *owner) {

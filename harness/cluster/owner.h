@@ -93,6 +93,8 @@ void owner_note_write(struct owner *owner, uint64_t number, int64_t invoked_ns);
 
 /* See nemesis_hold(). */
 void owner_hold(struct owner *owner);
+/* Shortens the default time in which the nodes must stop at the end, unless a late exit would be an error. */
+void owner_hurry(struct owner *owner);
 /* Emits each node's processes, with "pid", "own_pid" (in the process's namespace), "program" and "traced". */
 void owner_report_processes(struct owner *owner);
 /* Makes owner_end() save the stacks of the nodes, which some of them do not survive. */

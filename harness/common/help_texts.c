@@ -41,7 +41,7 @@ const struct flag_example replay_examples[] = {
 };
 
 const struct flag_example enter_examples[] = {
-    {"assay enter latest n2 -- gdb -p 2", "attach a debugger"},
+    {"assay enter latest n2", "open a shell, and run gdb -p $PID"},
     {"assay enter latest n2 --client", "type requests"},
     {0},
 };

@@ -285,6 +285,12 @@ static void print_stacks(FILE *out, const json_t *result, const char *run) {
   }
 }
 
+void summary_print_leads(FILE *out, const json_t *result, const char *run) {
+  if (result_is_invalid(result) && directory_holds(run, "nodes/n1/log"))
+    fprintf(out, "logs     assay logs %s\n", shell_word(run));
+  print_stacks(out, result, run);
+}
+
 static void print_places(FILE *out, const json_t *result) {
   const char *run = document_string(result, "run", "");
   char path[4096 + 32];
@@ -292,9 +298,7 @@ static void print_places(FILE *out, const json_t *result) {
   snprintf(path, sizeof path, "%s/report.html", run);
   if (file_exists(path))
     fprintf(out, "report   %s\n", shown(path));
-  if (result_is_invalid(result) && directory_holds(run, "nodes/n1/log"))
-    fprintf(out, "logs     assay logs %s\n", shell_word(run));
-  print_stacks(out, result, run);
+  summary_print_leads(out, result, run);
   snprintf(path, sizeof path, "%s/diagnostics.txt", run);
   if (file_exists(path))
     fprintf(out, "details  %s (cores, stacks, kernel messages)\n", shown(path));

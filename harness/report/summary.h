@@ -27,4 +27,7 @@ void summary_add_to_junit(const struct settings *settings, const json_t *result,
  * "message", and "crash": true if it reports an unexpected node exit. The caller json_decref()s the array. */
 json_t *summary_notices(const json_t *result);
 
+/* Prints where to look for the cause of a failure: the timeline and the stacks, if the run has them. */
+void summary_print_leads(FILE *out, const json_t *result, const char *run);
+
 #endif

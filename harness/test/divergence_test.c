@@ -58,7 +58,7 @@ Test(divergence, each_form_of_a_dump_names_its_first_difference) {
                "in s/b: n1, n3 have none; n2 has {'id':2}");
   expect_first("{}", "{'s':{'b':{'id':2}}}", 1, "in s/b: ");
   expect_first("{'s':{'id':1,'v':1}}", "{'s':{'id':2,'v':2}}", 1, "in s: ");
-  expect_first("[[1,'a'],[2,'b']]", "[[2,'b']]", 1, "in an item: n1, n3 have [1,'a']; n2 has none");
+  expect_first("[[1,'a'],[2,'b']]", "[[2,'b']]", 1, "in an item: n1, n3 have [1,'a']; n2 has no such item");
   expect_first("[1,2]", "[1,2,2]", 1, "n2 has 2 (2 times)");
   expect_first("[1,2,3]", "[1,3,2]", 1, "in [1]: n1, n3 have 2; n2 has 3");
   expect_first("'a=1\\nb=\\\\n'", "'a=1\\nb=2'", 2, "in an item: ");

@@ -159,7 +159,7 @@ Test(description, errors_give_the_line_number) {
        ":3: variables takes only names, such as SYNC, not 'SYNC=no'"},
       {"start a\nclient b\ndisk ssd\n", ":3: disk must be journal or posix, not 'ssd'"},
       {"start a\nclient b\nquestions primary leader\n",
-       ":3: questions must be primary, transfer or digest, not 'leader'"},
+       ":3: questions must be primary, transfer, digest or dump, not 'leader'"},
       {"start a\nclient b\nquestions transfer digest\n", ":3: questions has transfer without primary"},
       {"start a\nclient b\nprocesses two\n", ":3: processes must be tree or one, not 'two'"},
       {"start a\nclient b\nuser me\n", ":3: user must be root or unprivileged, not 'me'"},

@@ -20,7 +20,8 @@ struct dumps {
   struct adapter *adapter;
   struct node_dump nodes[CLUSTER_NODES_MAX];
   size_t outstanding;
-  json_t *event; /* NULL once it is emitted */
+  struct error malformed; /* The first answer that broke the protocol */
+  json_t *event;          /* NULL once it is emitted */
 };
 
 static int store_dump(const struct cluster *cluster, size_t node, struct text value, struct error *error) {
@@ -36,6 +37,8 @@ static json_t *outcome_of(const struct node_dump *node, const struct reply *repl
   struct error error = {};
   if (reply->answer.code == ANSWER_UNSUPPORTED)
     error_set(&error, ERR_UNSUPPORTED, "the client reports it as unsupported");
+  else if (reply->outcome != OUTCOME_OK && node->dumps->malformed.code != 0)
+    error = node->dumps->malformed;
   else if (reply->outcome != OUTCOME_OK)
     error_set(&error, ERR_UNAVAILABLE, "the query failed with %s", excerpt_of(reply->answer.value).text);
   else if (!reply->answer.value.data)
@@ -43,6 +46,10 @@ static json_t *outcome_of(const struct node_dump *node, const struct reply *repl
   else
     store_dump(node->dumps->options->cluster, node->index, reply->answer.value, &error);
   return error.code == 0 ? json_true() : document_text(error.message);
+}
+
+static void on_broken(void *context, const char *why) {
+  error_set(&((struct dumps *)context)->malformed, ERR_BAD_INPUT, "%s", why);
 }
 
 static void on_dump(void *context, const struct reply *reply) {
@@ -68,6 +75,8 @@ struct dumps *dumps_collect(const struct node_options *options, const char *cons
                                          .clients = count,
                                          .per_program = 1,
                                          .line_limit = DUMP_BYTES_MAX,
+                                         .broken = on_broken,
+                                         .context = dumps,
                                          .timeout_ns = system_scale_ns(options->system, ANSWER_WITHIN_NS)};
   struct error error = {};
   if (adapter_open(options->loop, &wanted, &dumps->adapter, &error) != 0)

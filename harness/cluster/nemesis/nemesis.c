@@ -12,6 +12,7 @@
  *   compare        compare the state of all replicas, then print {"event":"replicas"}; with a
  *                  described system, a further one gives them more time
  *   hold           leave the faults and the nodes as they are
+ *   hurry          give the nodes little time to stop at the end, unless --last-stop is given
  *   processes      print {"event":"processes"}
  *   stacks REASON  save the stacks of the nodes at the end
  *   end            heal, stop the masters and exit; SIGTERM and end of input do the same */
@@ -93,6 +94,8 @@ static void execute_command(struct host *host, const char *word) {
     owner_compare(host->owner);
   else if (strcmp(word, "hold") == 0)
     owner_hold(host->owner);
+  else if (strcmp(word, "hurry") == 0)
+    owner_hurry(host->owner);
   else if (strcmp(word, "processes") == 0)
     owner_report_processes(host->owner);
   else if (strncmp(word, "stacks ", 7) == 0)

@@ -20,13 +20,17 @@ static size_t take_holders(struct bytes *out, json_t *values, json_t *value) {
 
 /* Appends clauses such as "n2 has 17" and "n1, n3 have none". */
 static void append_values(struct bytes *out, const json_t *entry, const char *between) {
+  /* A row that has changed is missing only in this form. */
+  const bool is_item = strstr(document_string(entry, "name", ""), "[]");
   json_t *left = json_copy(json_object_get(entry, "values"));
   for (const char *separator = ""; json_object_size(left) > 0; separator = between) {
     json_t *value = json_incref(json_object_iter_value(json_object_iter(left)));
     bytes_append_format(out, "%s", separator);
     const size_t holders = take_holders(out, left, value);
     bytes_append_format(out, " %s %s", holders == 1 ? "has" : "have",
-                        shown(json_string_value(value) ?: "none"));
+                        shown(json_string_value(value)
+                                  ?: is_item ? "no such item"
+                                             : "none"));
     if (holders == json_object_size(json_object_get(entry, "values")))
       bytes_append_format(out, ", which differ where they are masked or cut");
     json_decref(value);

@@ -1,5 +1,6 @@
 /* events.c: turns the faults, leaders, exits and operations of a run into rows. */
 #include <inttypes.h>
+#include <math.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -57,9 +58,13 @@ static void add_faults(struct logs_events *events, const struct timeline *timeli
     if (fault->crash)
       add(events, LOGS_FAULT, fault->crashed_ns, 0, "%s %s: the crash is at %s", fault->name, fault->targets,
           crash_place_text(json_object_get(fault->crash, "place")).text);
+    const int64_t lost = (int64_t)fmin(document_number(fault->evidence, "bytes_lost", 0), 1e18);
+    char loss[2 * COUNT_TEXT_SIZE] = "";
+    if (lost > 0)
+      snprintf(loss, sizeof loss, "; %s unsynced bytes were lost", COUNT_TEXT(lost));
     /* A restarted node logs before its fault counts as healed. */
     add(events, LOGS_FAULT, fault->healed_ns != 0 ? fault->heal_began_ns ?: fault->healed_ns : 0, 0,
-        "%s%s%s ends", fault->name, space, fault->targets);
+        "%s%s%s ends%s", fault->name, space, fault->targets, loss);
   }
 }
 

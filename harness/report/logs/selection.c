@@ -19,6 +19,7 @@ static const size_t limits[REASONS] = {[NAMES_KEY] = 500, [IS_NEAR] = 200, [IS_R
 struct candidate {
   int64_t offset, distance;
   uint64_t shape;
+  bool is_notable;
   size_t frequency; /* Of the shape; 0 until all logs are read, and for a line that names a key */
 };
 
@@ -61,9 +62,22 @@ static uint64_t shape_of(struct text line) {
   return shape;
 }
 
+/* Ids without digits give each line its own shape. Errors and leaders must not drown in those. */
+static bool is_notable(struct text line) {
+  static const char stems[][5] = {"erro", "warn", "fata", "pani", "lead", "mast", "prim", "elec", "roll"};
+  for (size_t at = 0; at + 4 <= MIN(line.size, SHAPE_BYTES); at++) {
+    if (!isalpha((unsigned char)line.data[at]) || (at > 0 && isalpha((unsigned char)line.data[at - 1])))
+      continue;
+    for (size_t i = 0; i < ARRAY_SIZE(stems); i++)
+      if ((line.data[at] | ' ') == stems[i][0] && strncasecmp(line.data + at, stems[i], 4) == 0)
+        return true;
+  }
+  return false;
+}
+
 static int by_worth(const void *a, const void *b) {
   const struct candidate *first = a, *second = b;
-  return COMPARE(first->frequency, second->frequency) ?: COMPARE(first->distance, second->distance) ?: COMPARE(first->offset, second->offset);
+  return COMPARE(first->frequency, second->frequency) ?: COMPARE(second->is_notable, first->is_notable) ?: COMPARE(first->distance, second->distance) ?: COMPARE(first->offset, second->offset);
 }
 
 static void keep_best(struct candidates *candidates, size_t limit) {
@@ -120,10 +134,12 @@ static void read_log(struct selector *selector, struct dated_log *log, size_t no
                                                         ? distance
                                                         : llabs(time_ns - moments->violation_ns)});
     else if (is_near && repeats <= SIMILAR_MAX && line.raw.size > 0)
-      add_candidate(&candidates[IS_NEAR], (struct candidate){line.offset, distance, shape});
+      add_candidate(&candidates[IS_NEAR],
+                    (struct candidate){line.offset, distance, shape, is_notable(line.raw)});
     else if (!is_near && total <= RARE_MAX && time_ns > selector->source->zero_ns &&
              time_ns < selector->source->timeline->drained_ns)
-      add_candidate(&candidates[IS_RARE], (struct candidate){line.offset, distance, shape});
+      add_candidate(&candidates[IS_RARE],
+                    (struct candidate){line.offset, distance, shape, is_notable(line.raw)});
   }
 }
 

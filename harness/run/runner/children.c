@@ -166,9 +166,8 @@ static void handle_crash(struct runner *runner, const json_t *event, char *descr
 
 static void handle_node(struct runner *runner, const json_t *event) {
   const struct system_description *system = runner->plan->settings->cluster.system;
-  /* The user of a held cluster may end a node, and so may the request for its stacks. */
-  if (runner->plan->outcome->was_held ||
-      (runner->phase == ENDING && runner->stacks_reason[0] != '\0' && !system->traits.exits_cleanly))
+  /* The request for its stacks may have ended the node. */
+  if (runner->phase == ENDING && runner->stacks_reason[0] != '\0' && !system->traits.exits_cleanly)
     return;
   char *description = owner_loss(runner->plan->run, event, system);
   inspector_forget(&runner->inspector);
@@ -189,6 +188,13 @@ static void handle_replicas(struct runner *runner, const json_t *event) {
   if (!document_boolean(event, "comparable", false))
     runner_want_stacks(runner, "a replica did not catch up");
   runner_conclude(runner);
+}
+
+static void handle_error(struct runner *runner, const char *message) {
+  /* The nodes run, but `setup` has not succeeded. */
+  if (runner->phase == STARTING && runner->addresses && !runner->cluster_ready)
+    runner_want_stacks(runner, "the cluster did not become ready");
+  runner_fail(runner, "nemesis: %s", message);
 }
 
 static void handle_start(struct runner *runner) {
@@ -269,7 +275,7 @@ static void on_nemesis_line(struct child *child, const char *text) {
   else if (strcmp(kind, "processes") == 0)
     runner_announce_hold(runner, event);
   else if (strcmp(kind, "error") == 0)
-    runner_fail(runner, "nemesis: %s", document_string(event, "message", text));
+    handle_error(runner, document_string(event, "message", text));
   runner->plan->outcome->out_of_space |= document_boolean(event, "out_of_space", false);
   json_decref(event);
   runner_advance(runner);

@@ -76,6 +76,9 @@ void runner_end_hold(struct runner *runner) {
   unlink(path);
   free(path);
   live_print(&runner->live, "ending the cluster");
+  /* The user waits for the verdict. Without a violation so far, it may yet depend on how the nodes stop. */
+  if (runner->violated || runner->not_live || runner->hold.do_replicas_differ)
+    child_write(&runner->nemesis, "hurry\n");
 }
 
 /* ---- How to reach the nodes ---- */

@@ -57,5 +57,18 @@ wait "$pid" 2>/dev/null
 expect_nothing_left "after a hold that was killed"
 expect 64 'is not held' enter n2
 
-BUG=none expect 0 'no cluster was held' "$assay" replay "$original" --store "$store" --hold
+# The cluster of a valid run is held at its end. A crash during the hold counts.
+export BUG=none
+expect 0 '' run --nemesis none --time 2s --provider host
+valid=$(readlink -f "$store/latest")
+original=$valid hold
+enter n1 -- sh -c "setsid sh -c 'sleep 600; : $scratch' &" </dev/null
+enter n3 -- sh -c 'kill -SEGV $PID' </dev/null
+await_text held.txt 'n3 exited' "$pid"
+kill -TERM "$pid"
+wait "$pid"
+[ $? -eq 1 ] || fail "a crash during a hold is no violation: $(cat held.txt)"
+expect_nothing_left "after a hold without namespaces"
+
+expect 0 'no cluster was held' "$assay" replay "$original" --store "$store" --hold
 finish

@@ -81,6 +81,11 @@ hangs
 has_frame 'asked n2 at [0-9]'
 has_frame install_copy
 
+printf '%s\n' 'setup false' 'setup-time 2s' | cat mirror/system - >system
+mkdir unready && cp mirror/mirror.py system unready
+expect 3 'setup did not succeed' "$assay" run --system ./unready --store "$store"
+has_frame 'in serve'
+
 BUG='' expect 0 '' "$assay" run --system ./mirror --store "$store" --nemesis none --time 1s --final 0s --clients 6 --rate 300
 [ ! -e "$stacks" ] || fail "a valid run has stacks"
 expect_nothing_left "after the runs"

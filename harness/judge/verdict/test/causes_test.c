@@ -322,7 +322,7 @@ static char *report(void) {
 Test(causes, the_report_shows_the_lines_around_the_fault_and_the_violation_as_text) {
   logged(2500, "\033[31m</pre><script>alert(1)</script>\033[0m \xff\r\nhalf a ");
   logged(2750, "line\n");
-  logged(9000, "far from both\n");
+  logged(9000, "request 9999 served\n");
   for (int i = 0; i < 5000; i++)
     bytes_append_format(&node_log, "request %d served\n", i);
   logged(16000, "+switch-master\n");
@@ -331,22 +331,25 @@ Test(causes, the_report_shows_the_lines_around_the_fault_and_the_violation_as_te
   logged(17000, "Rollback begins\n");
   logged(19000, "long afterwards\n");
   char *page = report();
-  has(page, ">&lt;/pre&gt;&lt;script&gt;alert(1)&lt;/script&gt; \uFFFD \nhalf a line\n<");
-  has(page, "request 2 served\n+switch-master\n<i>… and 4997 similar lines");
+  has(page, ">&lt;/pre&gt;&lt;script&gt;alert(1)&lt;/script&gt; \uFFFD</pre>");
+  has(page, ">half a line<");
+  lacks(page, "request 3 served");
+  has(page, "+switch-master");
+  has(page, "… left out: ");
   has(page, "Rollback begins");
-  lacks(page, "far from both");
+  lacks(page, "request 9999");
   lacks(page, "long afterwards");
   free(page);
 }
 
-Test(causes, a_huge_log_is_not_read_whole) {
+Test(causes, a_hole_in_a_log_is_not_shown) {
   scratch_write("nodes/n1/log", "the first words\n");
   scratch_write(STORE_LOG_SIZES, "[]\n{\"time_ns\":16000000000,\"bytes\":[4000000000,-1]}\n{\"time");
   char *path = scratch_path("nodes/n1/log");
   cr_assert_eq(truncate(path, 4000000000), 0);
   char *page = report();
   has(page, "the first words");
-  has(page, "up to byte 4000000000 of the log, was not read");
+  cr_expect_lt(strlen(page), 1 << 20);
   free(page);
   free(path);
 }
