@@ -329,7 +329,7 @@ Test(causes, the_report_shows_the_lines_around_the_fault_and_the_violation_as_te
   for (int i = 0; i < 5000; i++)
     bytes_append_format(&node_log, "%c%c%c\n", 'a' + i % 26, 'a' + i / 26 % 26, 'a' + i / 676);
   logged(17000, "Rollback begins\n");
-  logged(19000, "long afterwards\n");
+  logged(19000, "request 8888 served\n");
   char *page = report();
   has(page, ">&lt;/pre&gt;&lt;script&gt;alert(1)&lt;/script&gt; \uFFFD</pre>");
   has(page, ">half a line<");
@@ -338,7 +338,7 @@ Test(causes, the_report_shows_the_lines_around_the_fault_and_the_violation_as_te
   has(page, "… left out: ");
   has(page, "Rollback begins");
   lacks(page, "request 9999");
-  lacks(page, "long afterwards");
+  lacks(page, "request 8888");
   free(page);
 }
 

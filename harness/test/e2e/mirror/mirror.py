@@ -20,14 +20,14 @@ data, kept = {}, {}
 started = time.monotonic()
 
 
-def call(host, request, timeout):
-    with socket.create_connection((host, PORT), timeout) as peer:
+def call(address, request, timeout):
+    with socket.create_connection(address, timeout) as peer:
         peer.sendall(json.dumps(request).encode())
         return json.loads(peer.makefile().read())
 
 
 def ask_primary(request):
-    return call(os.environ["PEERS"].split()[0], request, 0.2)
+    return call(tuple(os.environ["PEERS"].split()[0].split(":")), request, 0.2)
 
 
 def install_copy(copy):
@@ -89,7 +89,7 @@ if sys.argv[1] == "serve":
     serve()
 for line in sys.stdin:
     try:
-        response = call(os.environ["HOST"], json.loads(line), 1)
+        response = call((os.environ["HOST"], PORT), json.loads(line), 1)
     except ConnectionRefusedError:
         response = {"type": "fail", "error": "refused"}
     except (OSError, ValueError):
