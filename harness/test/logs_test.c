@@ -159,7 +159,8 @@ Test(logs, a_cut_panic_has_a_mark_and_keeps_its_class) {
   char *unmarked = strndup((const char *)text.data, PANIC_LINE_BYTES);
   const struct log_ending ending = log_ending_in((char *)text.data);
   cr_expect_str_eq(ending.line + PANIC_LINE_BYTES, CUT_MARK);
-  cr_expect_str_eq(log_message_of(ending.line, 0).text, log_message_of(unmarked, 0).text);
+  const struct log_message now = log_message_of(ending.line, 0), stored = log_message_of(unmarked, 0);
+  cr_expect_str_eq(now.text, stored.text);
   free(unmarked);
   bytes_free(&text);
 }

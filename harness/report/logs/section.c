@@ -31,7 +31,7 @@ static bool append_row(void *context, const struct logs_row *row) {
   html_format(&section->rows, "<pre class=\"%s\">", class_of(row));
   html_text(&section->rows, row->text);
   html_raw(&section->rows, "</pre>\n");
-  if (row->kind == LOGS_LINE)
+  if (row->kind == LOGS_LINE && row->node > 0)
     section->nodes |= 1u << (row->node - 1);
   return true;
 }
