@@ -21,7 +21,8 @@ echo '{"schedule": 1, "faults": [{"fault": "partition-one", "targets": ["n2"], "
 BUG=stale expect 1 '' run --schedule cut.json --time 10s --stop-at-first
 original=$(readlink -f "$store/mirror/latest")
 expect 64 'is not held' "$assay" enter "$original" n2
-expect 1 '' "$assay" replay "$original" --store "$store" --pcap --stop-at-first --live-within 20s
+# The recorded partition ends at the first stale read, which is too short for a replay to repeat it each time.
+expect 1 '' "$assay" replay "$original" --store "$store" --schedule cut.json --pcap --stop-at-first --live-within 20s
 [ -s "$store/latest/traffic.pcap" ] || fail "the replay has captured no packets"
 expect 128 'omit --time' "$assay" replay "$original" --store "$store" --confirm --time 2s
 
@@ -67,7 +68,7 @@ enter n3 -- sh -c 'kill -SEGV $PID' </dev/null
 await_text held.txt 'n3 exited' "$pid"
 kill -TERM "$pid"
 wait "$pid"
-[ $? -eq 1 ] || fail "a crash during a hold is no violation: $(cat held.txt)"
+[ $? -eq 1 ] || fail "a crash during a hold did not fail the run: $(cat held.txt)"
 expect_nothing_left "after a hold without namespaces"
 
 expect 0 'no cluster was held' "$assay" replay "$original" --store "$store" --hold
