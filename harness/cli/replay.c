@@ -178,7 +178,7 @@ static int check_flags(struct replay_settings *settings, struct error *error) {
     return error_set(
         error, ERR_BAD_INPUT,
         "--confirm relies on a rate that was measured with the recorded times: omit --time and --final");
-  if (settings->request.holds && (request->confirms || request->jobs))
+  if (request->holds && (request->confirms || request->jobs))
     return error_set(error, ERR_BAD_INPUT, "--hold keeps one cluster for you: omit --confirm and --jobs");
   return 0;
 }

@@ -7,6 +7,7 @@
 #include "harness/common/document.h"
 #include "harness/judge/divergence/divergence.h"
 #include "harness/judge/places/places.h"
+#include "harness/judge/verdict/crashes.h"
 #include "harness/report/logs/internal.h"
 
 #define OPERATIONS_MAX 100 /* The last ones of a counterexample */
@@ -21,10 +22,6 @@ int64_t logs_time_of(const struct logs_source *source, const json_t *object, con
   return json_is_integer(json_object_get(object, member)) && time_ns > 0 && time_ns < INT64_MAX
              ? (int64_t)time_ns
              : 0;
-}
-
-static int number_of(const char *node) {
-  return node[0] == 'n' ? (int)strtol(node + 1, NULL, 10) : 0;
 }
 
 /* Does nothing without a time. Rows of one time keep their order. */
@@ -72,7 +69,7 @@ static void add_leaders(struct logs_events *events, const struct timeline *timel
   for (size_t i = 0; timeline->groups && i < timeline->leadership_count; i++) {
     const struct timeline_leadership *claim = &timeline->leaderships[i];
     if (claim->group && !claim->is_repeated)
-      add(events, LOGS_PRIMARY, claim->from_ns, number_of(claim->node), "%s leads the group \"%s\"",
+      add(events, LOGS_PRIMARY, claim->from_ns, node_number_of(claim->node), "%s leads the group \"%s\"",
           claim->node, claim->group);
   }
   for (size_t i = 0; !timeline->groups && i < timeline->primary_count; i++) {
@@ -81,10 +78,10 @@ static void add_leaders(struct logs_events *events, const struct timeline *timel
     if (primary->node[0] == '\0')
       add(events, LOGS_PRIMARY, primary->time_ns, 0, "no node is the primary");
     else if (term != 0)
-      add(events, LOGS_PRIMARY, primary->time_ns, number_of(primary->node),
+      add(events, LOGS_PRIMARY, primary->time_ns, node_number_of(primary->node),
           "%s is the primary of term %" PRIu64, primary->node, term);
     else
-      add(events, LOGS_PRIMARY, primary->time_ns, number_of(primary->node), "%s is the primary",
+      add(events, LOGS_PRIMARY, primary->time_ns, node_number_of(primary->node), "%s is the primary",
           primary->node);
   }
 }
@@ -95,8 +92,8 @@ static void add_exits(struct logs_events *events, const struct timeline *timelin
   json_array_foreach(timeline->notices, i, notice) {
     const char *node = document_string(notice, "node", "?");
     if (document_boolean(notice, "crash", false))
-      add(events, LOGS_EXIT, document_integer(notice, "time_ns", 0), number_of(node), "%s exits: %s", node,
-          document_string(notice, "reason", "?"));
+      add(events, LOGS_EXIT, document_integer(notice, "time_ns", 0), node_number_of(node), "%s exits: %s",
+          node, document_string(notice, "reason", "?"));
   }
 }
 
@@ -135,7 +132,7 @@ static void add_touches(struct logs_events *events, const struct logs_source *so
       const char *index = COUNT_TEXT(document_integer(operation, "index", 0));
       if (!json_object_get(seen, index))
         add(events, LOGS_OPERATION, logs_time_of(source, operation, "at_ns", 1),
-            number_of(document_string(operation, "node", "")), "%s (the replicas differ in %s)",
+            node_number_of(document_string(operation, "node", "")), "%s (the replicas differ in %s)",
             document_string(operation, "text", ""), document_string(entry, "name", ""));
       json_object_set_new(seen, index, json_true());
     }
@@ -143,7 +140,7 @@ static void add_touches(struct logs_events *events, const struct logs_source *so
   json_decref(seen);
 }
 
-/* A valid history can still have lost a write, which only the story of the result shows. */
+/* A valid history can still have lost a write, which only the member "story" of the result shows. */
 static void add_story(struct logs_events *events, const struct logs_source *source) {
   const json_t *event;
   size_t i;

@@ -6,6 +6,7 @@
 #include "harness/common/document.h"
 #include "harness/judge/assertions.h"
 #include "harness/judge/divergence/divergence.h"
+#include "harness/judge/verdict/crashes.h"
 #include "harness/judge/verdict/reader.h"
 #include "harness/report/logs/internal.h"
 
@@ -58,8 +59,8 @@ static void add_differences(struct moments *moments, const struct logs_source *s
 static void add_log_error(struct moments *moments, const struct logs_source *source,
                           struct dated_logs *logs) {
   const json_t *error = json_array_get(json_object_get(source->result, "log_errors"), 0);
-  const char *quote = document_string(error, "line", ""), *name = document_string(error, "node", "");
-  const size_t node = strtoul(name + strspn(name, "n"), NULL, 10) - 1;
+  const char *quote = document_string(error, "line", "");
+  const size_t node = (size_t)node_number_of(document_string(error, "node", "")) - 1;
   if (quote[0] == '\0' || node >= CLUSTER_NODES_MAX)
     return;
   struct bytes text = {};
