@@ -89,9 +89,9 @@ static void add_exact(struct secrets *secrets, struct text value, enum mask_scop
   }
 }
 
-/* Adds the value as URLs and JSON strings spell it. */
+/* Adds the value as URLs, JSON strings and Assay's own pages spell it. */
 static void add_escaped(struct secrets *secrets, struct text value, enum mask_scope scope) {
-  struct bytes url = {0}, json = {0}, markup = {0};
+  struct bytes url = {0}, json = {0}, markup = {0}, html = {0};
   for (size_t i = 0; i < value.size; i++) {
     const unsigned char byte = (unsigned char)value.data[i];
     bytes_append_format(&url, isalnum(byte) || strchr("-._~", byte) ? "%c" : "%%%02X", byte);
@@ -99,7 +99,8 @@ static void add_escaped(struct secrets *secrets, struct text value, enum mask_sc
   }
   for (size_t i = 0; i < json.size; i++) /* Go also escapes these. */
     bytes_append_format(&markup, strchr("<>&", json.data[i]) ? "\\u%04x" : "%c", json.data[i]);
-  struct bytes *const forms[] = {&url, &json, &markup};
+  bytes_append_markup(&html, value.data, value.size, MARKUP_HTML);
+  struct bytes *const forms[] = {&url, &json, &markup, &html};
   for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
     add_exact(secrets, text_of_bytes(forms[i]), scope);
     bytes_free(forms[i]);

@@ -11,6 +11,8 @@
 #include "harness/report/history_page.h"
 #include "harness/report/page.h"
 #include "harness/report/report.h"
+#include "harness/report/search/search.h"
+#include "harness/store/searches.h"
 #include "harness/store/store.h"
 
 struct report_settings {
@@ -74,12 +76,33 @@ static int report_run(struct report_settings *settings, const char *run, struct 
   return status;
 }
 
+static int report_search(const struct report_settings *settings, const json_t *summary, struct error *error) {
+  char *page = settings->output ? xstrdup(settings->output) : searches_path_with(settings->of, ".html");
+  const int status = file_is_same(page, settings->of)
+                         ? error_set(error, ERR_BAD_INPUT,
+                                     "--output would replace the summary %s: choose another file", page)
+                         : search_page_write(settings->of, summary, true, page, error);
+  if (status == 0 && settings->json)
+    document_print(
+        json_pack("{s:o, s:o}", "search", document_text(settings->of), "report", document_text(page)));
+  else if (status == 0 && !page_is_printed(page))
+    printf("%s\n", shown_on(stdout, page));
+  free(page);
+  return status;
+}
+
 static int write_report(void *context, struct error *error) {
   struct report_settings *settings = context;
   char *run = NULL, *file = NULL;
   if (settings->json && settings->output && page_is_printed(settings->output))
     return error_set(error, ERR_BAD_INPUT,
                      "--json and --output - both write to standard output; use only one of them");
+  if (searches_is_summary(settings->of)) {
+    json_t *summary = searches_read(settings->of, NULL, error);
+    const int status = summary ? report_search(settings, summary, error) : ERR_IO;
+    json_decref(summary);
+    return status;
+  }
   int status = store_run_find(settings->store, settings->of, &run, error);
   if (status != 0 && store_history_find(settings->store, settings->of, &file, NULL) == 0) {
     const int exit_code = report_file(settings, file, error);
@@ -113,7 +136,8 @@ int report_command(int argc, char **argv) {
           .program = "assay report",
           .examples = report_examples,
           .summary =
-              "Regenerates report.html for a run (a directory, TEST/TIME, or latest). For any other\n"
+              "Regenerates report.html for a run (a directory, TEST/TIME, or latest), or the page of a\n"
+              "search from its summary. For any other\n"
               "history, or - for standard input, checks it and writes a page with the verdict, the\n"
               "explanation and a timeline of the operations. Prints the path of the page. A file's verdict\n"
               "and warnings about unreadable parts of a run go to standard error. A run's report is never\n"

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/formats/formats.h"
 
@@ -186,4 +187,13 @@ const char *size_text(uint64_t bytes, char out[COUNT_TEXT_SIZE]) {
     size /= 1024;
   snprintf(out, COUNT_TEXT_SIZE, "%.*f %s", unit == 0 ? 0 : 1, size, units[unit]);
   return out;
+}
+
+json_t *document_time(int64_t since_epoch_s) {
+  const time_t time_s = since_epoch_s;
+  struct tm utc = {};
+  char text[32];
+  gmtime_r(&time_s, &utc);
+  strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
+  return json_string(text);
 }

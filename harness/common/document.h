@@ -61,6 +61,9 @@ struct quantity quantity_of(int64_t count, const char *noun);
 /* Formats a duration in a suitable unit ("830 µs", "4.21 ms", "12.3 s"). Returns `out`. */
 const char *duration_text(int64_t duration_ns, char out[COUNT_TEXT_SIZE]);
 
+/* Returns a JSON string such as "2026-12-24T02:57:23Z". */
+json_t *document_time(int64_t since_epoch_s);
+
 /* Formats a size in a suitable unit ("830 B", "4.2 MiB"). Returns `out`. */
 const char *size_text(uint64_t bytes, char out[COUNT_TEXT_SIZE]);
 

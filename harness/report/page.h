@@ -10,6 +10,9 @@
 void page_begin(struct bytes *page, const char *verdict, const char *name);
 void page_end(struct bytes *page);
 
+/* Appends the start of a search's page, which has no scripts, up to the opening tag of its body. */
+void page_begin_search(struct bytes *page, const char *verdict, const char *name);
+
 /* Returns true if the path is "-", which means standard output. */
 bool page_is_printed(const char *path);
 /* Replaces the file atomically, or prints the page if the path is "-". */

@@ -16,6 +16,7 @@
 #include "harness/report/logs/logs.h"
 #include "harness/report/pack/pack_readme.h"
 #include "harness/report/page.h"
+#include "harness/report/repeat.h"
 #include "harness/report/rounds.h"
 #include "harness/report/summary.h"
 #include "harness/store/privacy/masking.h"
@@ -55,6 +56,8 @@ static void append_head(struct bytes *page, const struct material *material) {
   }
   if (json_is_integer(json_object_get(material->test, "seed")))
     html_format(page, " · seed %" PRId64, document_integer(material->test, "seed", 0));
+  if (json_object_size(material->test) > 0)
+    html_raw(page, " · <a href=\"#again\">run it again</a>");
   html_raw(page, "</p>\n");
   findings_append_remarks(page, material->result);
 }
@@ -90,7 +93,7 @@ static void append_history(struct bytes *page, const struct material *material) 
 
 static void append_rounds(struct bytes *page, const struct material *material) {
   json_t *schedule = recorded_schedule(&material->timeline, document_integer(material->test, "nodes", 0), 0);
-  rounds_append_drawing(page, schedule);
+  rounds_append_drawing(page, schedule, "<h2>Rounds</h2>\n");
   json_decref(schedule);
 }
 
@@ -173,8 +176,7 @@ static void append_cluster(struct bytes *page, const struct material *material) 
 static void append_parameters(struct bytes *page, const struct material *material) {
   if (json_object_size(material->test) == 0)
     return;
-  html_raw(page, "<h2>Run it again</h2>\n");
-  html_element(page, "pre", NULL, document_string(material->test, "command", ""));
+  repeat_append_commands(page, material->run, material->test);
   html_raw(page, "<details><summary>All parameters</summary>\n<table>\n");
   const char *name;
   json_t *value;

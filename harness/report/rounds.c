@@ -161,19 +161,18 @@ static void append_cell(struct bytes *page, const json_t *faults, const struct s
   html_raw(page, "</td>");
 }
 
-void rounds_append_drawing(struct bytes *page, const json_t *schedule) {
+bool rounds_append_drawing(struct bytes *page, const json_t *schedule, const char *heading) {
   const json_t *faults = json_object_get(schedule, "faults");
   struct schedule_rounds rounds = schedule_rounds_of(faults);
   if (rounds.count == 0)
-    return;
+    return false;
   json_t *background = background_lines(faults);
-  html_raw(
-      page,
-      "<h2>Rounds</h2>\n<p class=\"dim\">Green nodes form the majority. ★ led when the round began, and ↻ "
-      "restarted at once");
+  html_raw(page, heading);
+  html_raw(page, "<p class=\"dim\">Green nodes form the majority. ★ led when the round began, and ↻ "
+                 "restarted at once");
   for (size_t i = 0; i < json_array_size(background); i++)
     html_format(page, "; %s", json_string_value(json_array_get(background, i)));
-  html_raw(page, ".</p>\n<div id=\"rounds\"><table><tr><th>round</th><th>from</th>");
+  html_raw(page, ".</p>\n<div class=\"rounds\"><table><tr><th>round</th><th>from</th>");
   for (int64_t node = 0; node < nodes_of(schedule); node++)
     html_element(page, "th", NULL, name_of(node).text);
   for (size_t i = 0; i < rounds.count && i < ROWS_MAX; i++) {
@@ -188,4 +187,5 @@ void rounds_append_drawing(struct bytes *page, const json_t *schedule) {
     html_format(page, "<p class=\"dim\">schedule.json has %zu more rounds.</p>\n", rounds.count - ROWS_MAX);
   json_decref(background);
   free(rounds.items);
+  return true;
 }

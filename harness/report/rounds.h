@@ -10,7 +10,8 @@
  * schedule has no rounds. */
 json_t *rounds_lines(const json_t *schedule, int64_t until_ms);
 
-/* Appends a section with a row for each round and a column for each node, unless there are no rounds. */
-void rounds_append_drawing(struct bytes *page, const json_t *schedule);
+/* Appends the markup `heading`, and a table with a row for each round and a column for each node. Returns
+ * false, and appends nothing, if there are no rounds. */
+bool rounds_append_drawing(struct bytes *page, const json_t *schedule, const char *heading);
 
 #endif

@@ -32,6 +32,7 @@
 #include "harness/store/logs/assertions.h"
 #include "harness/store/origin.h"
 #include "harness/store/privacy/masking.h"
+#include "harness/store/searches.h"
 #include "harness/store/store.h"
 #include "harness/store/system_copy.h"
 
@@ -79,13 +80,10 @@ static json_t *scripted_faults(const char *schedule) {
 
 static int write_parameters(const struct settings *settings, json_t *line, const char *command,
                             const char *run, struct error *error) {
-  char stamp[32];
-  const time_t now = time(NULL);
-  struct tm utc;
-  gmtime_r(&now, &utc);
-  strftime(stamp, sizeof stamp, "%Y-%m-%dT%H:%M:%SZ", &utc);
   json_t *test = settings_to_json(settings);
-  json_object_set_new(test, "began", json_string(stamp));
+  json_object_set_new(test, "began", document_time(time(NULL)));
+  if (getenv(SEARCH_VARIABLE))
+    json_object_set_new(test, "search", document_text(getenv(SEARCH_VARIABLE)));
   document_set(test, "began_monotonic_ns", time_monotonic_ns());
   if (settings->schedule)
     json_object_set_new(test, "told_faults", scripted_faults(settings->schedule));

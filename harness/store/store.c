@@ -155,6 +155,11 @@ int64_t store_time_of_name(const char *name) {
   return timegm(&utc);
 }
 
+const char *store_run_name(const char *run) {
+  const char *last = strrchr(run, '/'), *before = last ? memrchr(run, '/', (size_t)(last - run)) : NULL;
+  return before ? before + 1 : run;
+}
+
 static int by_time(const void *a, const void *b) {
   const struct store_run *first = a, *second = b;
   const int order = strcmp(first->time, second->time);

@@ -114,6 +114,9 @@ extern const char *const store_run_marks[];
  * -1 for any other name. */
 int64_t store_time_of_name(const char *name);
 
+/* Returns the last two components of a run's path, TEST/TIME, which a move of its store does not change. */
+const char *store_run_name(const char *run);
+
 /* Lists the runs of a store, oldest first. Unreadable directories are included, because they may be runs. */
 int store_list(const char *store, struct store_run **runs, size_t *count, struct error *error);
 void store_list_free(struct store_run *runs, size_t count);

@@ -2,38 +2,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/formats/formats.h"
 #include "harness/campaign/search/identity.h"
 #include "harness/campaign/search/internal.h"
 #include "harness/judge/situations/situations.h"
 #include "harness/store/store.h"
-
-#define SUMMARY_BYTES_MAX ((size_t)1 << 30)
-
-json_t *search_read_summary(const char *path, struct error *error) {
-  struct bytes text = {0};
-  json_error_t cause;
-  /* That of a long search with many jobs is too large for document_read(). */
-  const int status = file_read_regular(path, SUMMARY_BYTES_MAX, &text, error);
-  json_t *summary = status == 0 ? json_loadb((const char *)text.data ?: "", text.size, 0, &cause) : NULL;
-  bytes_free(&text);
-  if (!summary && status == 0)
-    error_set(error, ERR_BAD_INPUT, "%s:%d: the summary is incomplete or no JSON (%s)", path, cause.line,
-              shown(cause.text));
-  if (!summary)
-    return NULL;
-  if (stored_upgrade(STORED_SUMMARY, path, summary, error) != 0) {
-    json_decref(summary);
-    return NULL;
-  }
-  if (json_is_array(json_object_get(summary, "findings")) &&
-      json_is_array(json_object_get(summary, "faults")))
-    return summary;
-  error_set(error, ERR_BAD_INPUT,
-            "%s is not the summary of a search: name a file such as store/search-NAME.json", path);
-  json_decref(summary);
-  return NULL;
-}
 
 /* ---- Coverage ---- */
 
@@ -203,7 +175,7 @@ static void append_objection(const struct search *search, const json_t *summary,
 }
 
 int search_continue(struct search *search, const char *path, struct error *error) {
-  json_t *summary = search_read_summary(path, error), *tested = json_object_get(summary, "tested");
+  json_t *summary = searches_read(path, NULL, error), *tested = json_object_get(summary, "tested");
   if (!summary)
     return ERR_BAD_INPUT;
   const bool is_same =

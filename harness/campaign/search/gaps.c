@@ -118,35 +118,18 @@ static bool is_reached(const struct fault_pool *pool, const json_t *situations, 
   return pool_select(pool, NULL, pool_is_missed).count == 0;
 }
 
-static void append_unmet_requirements(const struct search *search, const json_t *situations,
-                                      const char *title, struct bytes *text) {
+static void add_unmet_requirements(const struct search *search, const json_t *situations, json_t *gaps) {
   const struct settings *settings = search->settings;
   struct words required = {0};
   for (size_t i = 0; i < settings->required.count; i++)
     availability_split(settings->required.items[i], &required);
   for (size_t i = 0; i < required.count; i++)
     if (!is_reached(&search->strategy.pool, situations, required.items[i]))
-      bytes_append_format(text, " %s: --require %s was not met.", title, required.items[i]);
+      json_array_append_new(gaps, json_sprintf("--require %s was not met.", as_utf8(required.items[i])));
   words_free(&required);
 }
 
-static void append_missed_kinds(const struct search *search, const char *title, struct bytes *text) {
-  const struct strategy *strategy = &search->strategy;
-  const unsigned missed = wanted_kinds(search) & turns_kinds(&strategy->pool, pool_is_usable) &
-                          ~turns_kinds(&strategy->pool, pool_was_injected);
-  struct bytes waiting = {0};
-  for (size_t bit = 0; bit < KINDS_MAX; bit++) {
-    const unsigned kind = missed & 1u << bit;
-    if (kind != 0 && turns_are_used_up(&strategy->turns, kind))
-      bytes_append_format(text, " %s: no fault of the kind %s took effect in a conclusive run (%s).", title,
-                          kinds_text(kind).text, strategy->turns.reasons[bit] ?: "see its runs");
-    else if (kind != 0)
-      bytes_append_format(&waiting, "%s%s", waiting.size > 0 ? ", " : "", kinds_text(kind).text);
-  }
-  if (waiting.size == 0)
-    return;
-  bytes_append_format(text, " %s: the search ended before it had tested %s", title,
-                      (const char *)waiting.data);
+static void append_remedy(const struct search *search, struct bytes *text) {
   if (search->settings->shards > 1)
     bytes_append_format(text, ".");
   else if (search->is_merged)
@@ -155,28 +138,49 @@ static void append_missed_kinds(const struct search *search, const char *title, 
     bytes_append_format(text, "; widen --seeds.");
   else
     bytes_append_format(text, "; --for %llds would do.",
-                        (long long)(strategy_sufficient_budget_ns(strategy) / NS_PER_S));
+                        (long long)(strategy_sufficient_budget_ns(&search->strategy) / NS_PER_S));
+}
+
+static void add_missed_kinds(const struct search *search, json_t *gaps) {
+  const struct strategy *strategy = &search->strategy;
+  const unsigned missed = wanted_kinds(search) & turns_kinds(&strategy->pool, pool_is_usable) &
+                          ~turns_kinds(&strategy->pool, pool_was_injected);
+  struct bytes waiting = {0};
+  for (size_t bit = 0; bit < KINDS_MAX; bit++) {
+    const unsigned kind = missed & 1u << bit;
+    if (kind != 0 && turns_are_used_up(&strategy->turns, kind))
+      json_array_append_new(
+          gaps, json_sprintf("no fault of the kind %s took effect in a conclusive run (%s).",
+                             kinds_text(kind).text, as_utf8(strategy->turns.reasons[bit] ?: "see its runs")));
+    else if (kind != 0)
+      bytes_append_format(&waiting, "%s%s",
+                          waiting.size > 0 ? ", " : "the search ended before it had tested ",
+                          kinds_text(kind).text);
+  }
+  if (waiting.size == 0)
+    return;
+  append_remedy(search, &waiting);
+  json_array_append_new(gaps, document_text((const char *)waiting.data));
   bytes_free(&waiting);
 }
 
-static void append_missed_names(const struct search *search, const char *title, struct bytes *text) {
+static void add_missed_names(const struct search *search, json_t *gaps) {
   const struct fault_pool *pool = &search->strategy.pool;
   struct words names = given_names(search->settings);
   for (size_t i = 0; i < names.count; i++)
     if (pool_select(pool, names.items[i], pool_is_usable).count > 0 &&
         pool_select(pool, names.items[i], pool_was_injected).count == 0)
-      bytes_append_format(text, " %s: no fault of --nemesis %s took effect.", title, names.items[i]);
+      json_array_append_new(gaps,
+                            json_sprintf("no fault of --nemesis %s took effect.", as_utf8(names.items[i])));
   words_free(&names);
 }
 
-bool search_append_gaps(const struct search *search, const json_t *situations, struct bytes *text) {
-  const struct settings *settings = search->settings;
-  const char *title = settings->shards > 1 ? "Left to assay merge" : "Inconclusive";
-  const size_t start = text->size;
-  append_unmet_requirements(search, situations, title, text);
-  if (!strict_allows(&settings->strict, "missed-faults")) {
-    append_missed_kinds(search, title, text);
-    append_missed_names(search, title, text);
+json_t *search_gaps(const struct search *search, const json_t *situations) {
+  json_t *gaps = json_array();
+  add_unmet_requirements(search, situations, gaps);
+  if (!strict_allows(&search->settings->strict, "missed-faults")) {
+    add_missed_kinds(search, gaps);
+    add_missed_names(search, gaps);
   }
-  return text->size > start && settings->shards <= 1;
+  return gaps;
 }

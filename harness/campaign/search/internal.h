@@ -5,6 +5,7 @@
 #include "harness/campaign/search/findings.h"
 #include "harness/campaign/search/strategy.h"
 #include "harness/campaign/series.h"
+#include "harness/store/searches.h"
 
 /* The number of runs that are kept of each finding and of each other verdict. */
 #define RUNS_KEPT 3
@@ -68,9 +69,8 @@ static inline int64_t search_turn_time_left_ns(const struct search *search) {
 void search_survey(struct search *search);
 /* Stops the search if a kind of fault that was asked for has turned out to be unavailable. */
 void search_refuse_lacks(struct search *search);
-/* Appends what was asked for and not shown. Returns true if there is any, unless another shard may show it.
- */
-bool search_append_gaps(const struct search *search, const json_t *situations, struct bytes *text);
+/* Returns an array with a sentence for each thing that was asked for and not shown. */
+json_t *search_gaps(const struct search *search, const json_t *situations);
 
 /* ---- runs.c ---- */
 
@@ -101,8 +101,6 @@ bool search_shrink_next(struct search *search, bool has_more_runs);
 
 /* ---- earlier.c ---- */
 
-/* Accepts the summaries of every release. Returns NULL with an error. */
-json_t *search_read_summary(const char *path, struct error *error);
 void search_absorb_coverage(struct search *search, const json_t *summary);
 /* Takes over what guided the other search. */
 void search_absorb_guidance(struct search *search, const json_t *summary);
@@ -117,13 +115,13 @@ const char *search_write_places(struct search *search);
 
 json_t *search_summary(const struct search *search);
 
-/* Sets `summary_path` to a new file that no other search uses. */
-int search_claim_summary(struct search *search, struct error *error);
-
-/* Writes the summary, the JUnit drafts, and the file that marks each new finding as known. Warns if that
- * fails. Returns the summary, which the caller frees. Until the search is finished, it is that of an
+/* Writes the summary, its page, the JUnit drafts, and the file that marks each new finding as known. Warns if
+ * that fails. Returns the summary, which the caller frees. Until the search is finished, it is that of an
  * interrupted one. */
-json_t *search_store(const struct search *search);
+json_t *search_store(const struct search *search, bool is_last);
+
+/* Writes the page of the stored summary, or warns. Only the last one shows earlier searches. */
+void search_write_page(const struct search *search, const json_t *summary, bool is_last);
 
 /* Puts the new findings into the unfinished JUnit report (report.c). Shrinking may still rename or merge
  * them. */

@@ -16,6 +16,7 @@
 struct merge {
   const struct merge_settings *given;
   json_t *shards;   /* Their summaries, ordered by number */
+  json_t *joined;   /* For each, in the same order: {"shard", "file", "began", "path"} */
   json_t *problems; /* [{"shard", "verdict", "sentence"}] */
   struct system_description system;
   struct settings settings;
@@ -33,11 +34,20 @@ static void add_problem(struct merge *merge, int64_t shard, const char *verdict,
 
 /* ---- Reading ---- */
 
+static void add_shard(struct merge *merge, size_t at, json_t *shard, const char *path) {
+  char absolute[PATH_MAX];
+  json_array_insert(merge->shards, at, shard);
+  json_array_insert_new(merge->joined, at,
+                        json_pack("{s:I, s:O*, s:O*, s:o}", "shard", (json_int_t)number_of(shard), "file",
+                                  json_object_get(shard, "file"), "began", json_object_get(shard, "began"),
+                                  "path", document_text(realpath(path, absolute) ?: path)));
+}
+
 /* A shard that was killed can leave no file, or an empty one. That must not hide the findings of the others.
  */
 static int read_file(struct merge *merge, const char *path, struct error *error) {
   struct error why = {0};
-  json_t *shard = search_read_summary(path, &why), *other;
+  json_t *shard = searches_read(path, NULL, &why), *other;
   const int64_t count = document_integer(json_object_get(shard, "plan"), "shards", 0);
   size_t i, at = 0;
   bool is_copy = false;
@@ -55,7 +65,7 @@ static int read_file(struct merge *merge, const char *path, struct error *error)
   else if (file_is_same(path, merge->given->output))
     error_set(error, ERR_BAD_INPUT, "--output would replace the shard %s: choose another file", path);
   else if (!is_copy)
-    json_array_insert(merge->shards, at, shard);
+    add_shard(merge, at, shard, path);
   json_decref(shard);
   return error->code;
 }
@@ -260,10 +270,13 @@ static int conclude(struct merge *merge, struct error *error) {
   json_array_foreach(merge->shards, i, shard) search_absorb_findings(search, shard, false);
   search->merged_doubt = doubt_of(merge->problems);
   json_t *summary = search_summary(search);
-  json_object_update_new(
-      summary, json_pack("{s:I, s:O}", "shards", (json_int_t)count, "shard_problems", merge->problems));
-  const int status = document_write(merge->given->output, summary, error),
-            exit_code = search_conclude(search, summary);
+  json_object_update_new(summary, json_pack("{s:I, s:O, s:O}", "shards", (json_int_t)count, "shard_problems",
+                                            merge->problems, "joined", merge->joined));
+  json_object_set(summary, "began", json_object_get(first, "began"));
+  const int status = document_write(merge->given->output, summary, error);
+  if (status == 0)
+    search_write_page(search, summary, true);
+  const int exit_code = search_conclude(search, summary);
   if (status != 0 && exit_code == EXIT_INVALID)
     fprintf(stderr, "assay merge: warning: %s\n", error->message);
   return status != 0 && exit_code != EXIT_INVALID ? ERR_IO : exit_code;
@@ -274,6 +287,7 @@ int search_merge(const struct merge_settings *settings, struct error *error) {
   int status = 0;
   merge->given = settings;
   merge->shards = json_array();
+  merge->joined = json_array();
   merge->problems = json_array();
   for (size_t i = 0; i < settings->count && status == 0; i++)
     status = read_path(merge, settings->paths[i], error);
@@ -283,6 +297,7 @@ int search_merge(const struct merge_settings *settings, struct error *error) {
     search_end(&merge->search);
   }
   json_decref(merge->shards);
+  json_decref(merge->joined);
   json_decref(merge->problems);
   free(merge);
   return status;

@@ -6,7 +6,7 @@
 #include "harness/campaign/search/internal.h"
 #include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
-#include "harness/store/store.h"
+#include "harness/report/search/search.h"
 
 static void print_member(FILE *out, const char *label, const json_t *object, const char *member) {
   const char *text = document_string(object, member, "");
@@ -14,44 +14,10 @@ static void print_member(FILE *out, const char *label, const json_t *object, con
     fprintf(out, "  %-8s %s\n", label, shown(text));
 }
 
-static void print_shrunk(FILE *out, const json_t *finding) {
-  const json_t *shrunk = json_object_get(finding, "shrunk");
-  if (!document_boolean(shrunk, "found", false)) {
-    if (document_boolean(shrunk, "out_of_time", true) || document_boolean(shrunk, "interrupted", true))
-      fprintf(out, "  shrunk   not yet: assay shrink %s --schedule%s\n",
-              shell_word(document_string(finding, "run", "")),
-              store_flag_of_run(document_string(finding, "run", "")));
-    else
-      fprintf(out, "  shrunk   no, it did not recur in %" PRId64 " tries\n",
-              document_integer(shrunk, "runs", 0));
-    return;
-  }
-  const int64_t kept = document_integer(shrunk, "faults", 0), all = document_integer(shrunk, "of", 0);
-  if (kept < all)
-    fprintf(out, "  shrunk   to %" PRId64 " of %" PRId64 " faults", kept, all);
-  else
-    fprintf(out, "  shrunk   no fault removed");
-  if (document_integer(shrunk, "repeats", 1) > 1)
-    fprintf(out, ", injected %" PRId64 " times", document_integer(shrunk, "repeats", 1));
-  if (document_integer(shrunk, "tries", 0) > 0)
-    fprintf(out, "; it recurred in %" PRId64 " of %" PRId64 " replays",
-            document_integer(shrunk, "recurred", 0), document_integer(shrunk, "tries", 0));
-  else
-    fprintf(out, "; how often it recurs was not measured");
-  fputc('\n', out);
-}
-
-static void print_injected(FILE *out, json_t *injected) {
-  const char *name, *separator = "";
-  json_t *count;
-  fprintf(out, "  under    %s", json_object_size(injected) == 0 ? "no fault" : "");
-  json_object_foreach(injected, name, count) {
-    fprintf(out, "%s%s", separator, shown(name));
-    if (json_integer_value(count) > 1)
-      fprintf(out, " (%" JSON_INTEGER_FORMAT " times)", json_integer_value(count));
-    separator = ", ";
-  }
-  fputc('\n', out);
+static void print_owned(FILE *out, const char *label, char *text) {
+  if (text)
+    fprintf(out, "  %-8s %s\n", label, shown(text));
+  free(text);
 }
 
 static void print_finding(FILE *out, const json_t *finding) {
@@ -73,14 +39,12 @@ static void print_finding(FILE *out, const json_t *finding) {
     fprintf(out, "  found    by an earlier search of this version\n");
   else if (!is_known && json_object_get(finding, "shard"))
     fprintf(out, "  found    by shard %" PRId64 "\n", document_integer(finding, "shard", 0));
-  if (json_object_get(finding, "injected"))
-    print_injected(out, json_object_get(finding, "injected"));
+  print_owned(out, "under", search_faults_text(finding));
   size_t i;
   json_array_foreach(json_object_get(finding, "rounds"), i, sentence) {
     fprintf(out, "  %-8s %s\n", i == 0 ? "rounds" : "", shown(json_string_value(sentence) ?: ""));
   }
-  if (!is_known && json_array_size(json_object_get(finding, "faults")) > 0)
-    print_shrunk(out, finding);
+  print_owned(out, "shrunk", search_shrunk_text(finding));
   print_member(out, "run", finding, "run");
   if (!json_equal(json_object_get(finding, "command"), json_object_get(finding, "replay")))
     print_member(out, "again", finding, "command");
@@ -88,38 +52,25 @@ static void print_finding(FILE *out, const json_t *finding) {
   print_member(out, "mark", finding, "mark");
 }
 
-static void print_settings(FILE *out, const json_t *settings) {
-  static const struct table_column rows[] = {
-      {"--nodes", "nodes"},  {"--clients", "clients"},
-      {"--rate", "rate"},    {"--request-timeout", "request_timeout_ns"},
-      {"--time", "time_ns"}, {"--speed", "speed"}};
-  for (size_t i = 0; i < ARRAY_SIZE(rows) && json_object_size(settings) > 0; i++) {
-    const json_t *values = json_object_get(settings, rows[i].member);
-    if (!values) /* A summary of an older release */
-      continue;
-    const bool is_time = strstr(rows[i].member, "_ns") != NULL;
-    fprintf(out, "%s%-18s", i == 0 ? "\nsetting            values tested\n" : "", rows[i].title);
-    for (size_t k = 0; k < json_array_size(values); k++)
-      fprintf(out, " %g%s", json_number_value(json_array_get(values, k)) / (is_time ? 1e9 : 1),
-              is_time ? "s" : "");
-    fputc('\n', out);
+static void print_settings(FILE *out, const json_t *summary) {
+  json_t *rows = search_settings_rows(summary), *row;
+  size_t i;
+  json_array_foreach(rows, i, row) {
+    fprintf(out, "%s%-18s %s\n", i == 0 ? "\nsetting            values tested\n" : "",
+            document_string(row, "flag", ""), document_string(row, "values", ""));
   }
+  json_decref(rows);
 }
 
 /* Faults that are unavailable for the same reason share a line. */
 static void print_faults(FILE *out, const json_t *summary) {
   static const struct table_column columns[] = {
       {"fault", "name"}, {"took effect", "count"}, {"in valid runs", "in_valid_runs"}};
-  json_t *rows = json_array(), *lacks = json_object(), *item;
+  json_t *rows = json_array(), *lacks = search_unavailable_faults(summary), *item;
   const char *reason;
   size_t i;
   json_array_foreach(json_object_get(summary, "faults"), i, item) {
-    reason = document_string(item, "unavailable", NULL);
-    if (reason)
-      json_object_set_new(
-          lacks, reason,
-          json_sprintf("%s %s", document_string(lacks, reason, ""), document_string(item, "name", "")));
-    else
+    if (!json_object_get(item, "unavailable"))
       json_array_append(rows, item);
   }
   if (json_array_size(rows) > 0) {
@@ -128,7 +79,7 @@ static void print_faults(FILE *out, const json_t *summary) {
     fprintf(out, "not selected: %s\n", document_string(summary, "faults_excluded", ""));
   }
   json_object_foreach(lacks, reason, item) {
-    fprintf(out, "cannot inject%s: %s\n", json_string_value(item), shown(reason));
+    fprintf(out, "cannot inject %s: %s\n", json_string_value(item), shown(reason));
   }
   json_decref(lacks);
   json_decref(rows);
@@ -151,7 +102,7 @@ static void print_coverage(FILE *out, const json_t *summary) {
   assertions_print_series(out, json_object_get(summary, "assertions"));
   print_faults(out, summary);
   crash_points_print(out, json_object_get(summary, CRASH_POINTS));
-  print_settings(out, json_object_get(summary, "settings"));
+  print_settings(out, summary);
   if (json_object_get(summary, "failover_ms"))
     fprintf(out, "%-18s %.1fs\n", "failover took", document_number(summary, "failover_ms", 0) / 1000);
   const json_t *rounds = json_object_get(summary, "rounds");
@@ -256,6 +207,10 @@ void search_report(const struct search *search, const json_t *summary) {
   fputc('\n', search->series.out);
   if (!is_verbose && has_new)
     print_omitted(search->series.out, summary);
+  char *page = searches_path_with(search->summary_path, ".html");
+  if (file_exists(page))
+    fprintf(search->series.out, "page     %s\n", shown(page));
+  free(page);
   fprintf(search->series.out, "summary  %s\n\n%s\n", shown(search->summary_path), shown_lines(sentence));
   fflush(search->series.out);
 }

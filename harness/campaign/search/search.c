@@ -60,7 +60,7 @@ static void store_if_due(const struct search *search, int64_t *due_ns) {
   const int64_t began_ns = time_monotonic_ns();
   if (search->settings->jobs != 1 && began_ns < *due_ns)
     return;
-  json_decref(search_store(search));
+  json_decref(search_store(search, false));
   *due_ns = began_ns + STORING_PART * (time_monotonic_ns() - began_ns);
 }
 
@@ -68,6 +68,9 @@ static int explore(struct search *search) {
   int64_t due_ns = 0;
   bool has_launched = false; /* That leaves the summary as it is. */
   struct jobs *jobs = &search->series.jobs;
+  char *name = searches_path_with(basename(search->summary_path), "");
+  setenv(SEARCH_VARIABLE, name, true);
+  free(name);
   search_survey(search);
   if (search->settings->earlier || search->settings->shards > 1)
     strategy_order_episodes(&search->strategy);
@@ -92,7 +95,7 @@ static int explore(struct search *search) {
     store_if_due(search, &due_ns);
   }
   point_latest(search);
-  return search_conclude(search, search_store(search));
+  return search_conclude(search, search_store(search, true));
 }
 
 int search_conclude(const struct search *search, json_t *summary) {
@@ -147,7 +150,7 @@ int search_for_findings(const struct settings *settings) {
     search.tested = identity_of(settings, search.known_directory);
   if (exit_code == 0 && settings->earlier)
     exit_code = search_continue(&search, settings->earlier, &error);
-  exit_code = exit_code ?: search_claim_summary(&search, &error) ?: explore(&search);
+  exit_code = exit_code ?: searches_claim(settings->store, settings->name, &search.summary_path, &error) ?: explore(&search);
   if (exit_code < 0) {
     manual_print_error("assay run", error.message);
     junit_add_error(settings->junit, error.message);

@@ -1,10 +1,8 @@
 /* summary.c: the verdict of a search, and its summary as JSON. */
 #include <ctype.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/formats/formats.h"
@@ -12,6 +10,7 @@
 #include "harness/common/document.h"
 #include "harness/judge/features/features.h"
 #include "harness/judge/situations/situations.h"
+#include "harness/report/search/search.h"
 #include "harness/store/store.h"
 
 #define INCONCLUSIVE_PART 5 /* A search may have one inconclusive run in this many. */
@@ -62,6 +61,17 @@ static json_t *injected_json(const struct finding *finding) {
   return counts;
 }
 
+/* Returns the runs with this finding that the store has kept. */
+static json_t *kept_runs_json(const struct finding *finding, const struct findings *findings) {
+  json_t *runs = json_array();
+  for (const struct finding *at = findings->first; at; at = at->next) {
+    const char *run = document_string(at->document, "run", "");
+    if (at->leader == finding && !at->known && !document_lists(runs, run) && file_is_directory(run))
+      json_array_append_new(runs, json_string(run));
+  }
+  return runs;
+}
+
 static json_t *finding_json(const struct search *search, const struct finding *finding) {
   if (finding->is_imported) {
     json_t *row = json_copy(finding->document);
@@ -89,6 +99,7 @@ static json_t *finding_json(const struct search *search, const struct finding *f
   static const char *const members[] = {"seed", "sentence", "run", "command"};
   for (size_t i = 0; example && i < ARRAY_SIZE(members); i++)
     json_object_set(object, members[i], json_object_get(example->document, members[i]));
+  json_object_set_new(object, "runs", kept_runs_json(finding, &search->findings));
   if (finding->known) {
     json_object_set_new(object, "file", document_text(finding->known));
     json_object_set(object, "note", json_object_get(finding->document, "note"));
@@ -292,8 +303,17 @@ static json_t *doubt_json(const struct search *search) {
                    "sentence", take_text(&text));
 }
 
+/* Returns true if there is a gap, unless another shard may close it. */
+static bool append_gaps(const struct search *search, const json_t *gaps, struct bytes *text) {
+  const bool is_shard = search->settings->shards > 1;
+  for (size_t i = 0; i < json_array_size(gaps); i++)
+    bytes_append_format(text, " %s: %s", is_shard ? "Left to assay merge" : "Inconclusive",
+                        json_string_value(json_array_get(gaps, i)));
+  return json_array_size(gaps) > 0 && !is_shard;
+}
+
 /* Returns the verdict, or NULL for a failure, and appends its cause. A new finding overrides it. */
-static const char *decide(const struct search *search, const json_t *doubt, const json_t *situations,
+static const char *decide(const struct search *search, const json_t *doubt, const json_t *gaps,
                           struct bytes *text) {
   if (!search->is_finished && !search->is_merged) {
     bytes_append_format(text, " The search was interrupted.");
@@ -302,7 +322,7 @@ static const char *decide(const struct search *search, const json_t *doubt, cons
   if (findings_count_new(&search->findings) > 0 && !search->failure && !search->merged_doubt)
     return "invalid";
   if (!doubt)
-    return search_append_gaps(search, situations, text) ? "vacuous" : "valid";
+    return append_gaps(search, gaps, text) ? "vacuous" : "valid";
   bytes_append_format(text, " %s", document_string(doubt, "sentence", ""));
   return result_verdict_name(doubt, NULL);
 }
@@ -427,7 +447,8 @@ json_t *search_summary(const struct search *search) {
   json_t *situations = situations_json(search), *doubt = doubt_json(search), *rounds = rounds_json(search);
   struct bytes sentence = {0}, list = {0};
   append_counts(search, &sentence);
-  const char *verdict = decide(search, doubt, situations, &sentence);
+  json_t *gaps = search->is_finished ? search_gaps(search, situations) : json_array();
+  const char *verdict = decide(search, doubt, gaps, &sentence);
   if (findings_count_new(&search->findings) > 0)
     verdict = "invalid";
   else if (search->series.done > search->inconclusive)
@@ -454,40 +475,31 @@ json_t *search_summary(const struct search *search) {
                                 (double)search->shrinking_ns / 1e9));
   if (search->series.done > search->inconclusive)
     json_object_set_new(summary, "advice", advice_json(search, situations));
+  json_object_set_new(summary, "gaps", gaps);
   json_object_set_new(summary, "rounds", rounds);
   json_object_set(summary, "faults_unavailable", search->unavailable);
   if (search->strategy.pacing.failover_ns > 0)
     document_set(summary, "failover_ms", search->strategy.pacing.failover_ns / NS_PER_MS);
   json_object_set_new(summary, "file", document_text(search->summary_path));
+  json_object_set_new(summary, "name", document_text(search->settings->name));
+  json_object_set_new(summary, "began", document_time(search->began_wall_ns / NS_PER_S));
+  if (!search->is_merged)
+    json_object_set_new(summary, "budget_seconds", json_real((double)search->settings->search_ns / 1e9));
   add_state(search, doubt, summary);
   return summary;
 }
 
 /* ---- Files ---- */
 
-int search_claim_summary(struct search *search, struct error *error) {
-  char stamp[32], *directory = path_join(search->settings->store, "searches");
-  const time_t now = time(NULL);
-  struct tm utc;
-  strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
-  struct bytes path = {0};
-  int status = directory_make(directory, error);
-  for (int number = 1, fd = -1; status == 0 && fd < 0; number++) {
-    bytes_clear(&path);
-    bytes_append_format(&path, "%s/search-%s-%s", directory, search->settings->name, stamp);
-    bytes_append_format(&path, number > 1 ? "-%d.json" : ".json", number);
-    fd = open((const char *)path.data, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (fd >= 0)
-      close(fd);
-    else if (errno != EEXIST)
-      status = error_set_errno(error, ERR_IO, "cannot create %s", (const char *)path.data);
-  }
-  search->summary_path = (char *)path.data;
-  free(directory);
-  return status;
+void search_write_page(const struct search *search, const json_t *summary, bool is_last) {
+  struct error error = {0};
+  char *path = searches_path_with(search->summary_path, ".html");
+  if (search_page_write(search->summary_path, summary, is_last, path, &error) != 0)
+    fprintf(stderr, "assay %s: warning: %s\n", search->is_merged ? "merge" : "run", error.message);
+  free(path);
 }
 
-json_t *search_store(const struct search *search) {
+json_t *search_store(const struct search *search, bool is_last) {
   struct error error = {0};
   json_t *summary = search_summary(search);
   struct bytes latest = {0};
@@ -507,5 +519,7 @@ json_t *search_store(const struct search *search) {
   }
   if (error.code != 0)
     fprintf(stderr, "assay run: warning: %s\n", error.message);
+  else
+    search_write_page(search, summary, is_last);
   return summary;
 }

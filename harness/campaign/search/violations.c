@@ -166,7 +166,7 @@ bool search_add_violations(struct search *search, const json_t *result, unsigned
     search->failure =
         "it has too many findings; if log errors differ only in a name, mark one with a * in its place";
   if (has_new)
-    json_decref(search_store(search));
+    json_decref(search_store(search, false));
   json_decref(counted);
   json_decref(violations);
   return keeps;

@@ -36,5 +36,7 @@ void result_print_remarks(FILE *out, const json_t *result, enum remarks wanted, 
 /* Counts a run's caveats and undecided checks in the array `total`, by class. Returns true if one was new. */
 bool caveats_add_up(json_t *total, const json_t *result);
 void caveats_print(FILE *out, const json_t *total);
+/* Returns an array with the texts of those that say that something was not checked. */
+json_t *caveats_weakening(const json_t *total);
 
 #endif

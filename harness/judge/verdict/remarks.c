@@ -114,3 +114,13 @@ void caveats_print(FILE *out, const json_t *total) {
             warning ? warning_label(warning).text : "");
   }
 }
+
+json_t *caveats_weakening(const json_t *total) {
+  json_t *texts = json_array(), *sum;
+  size_t i;
+  json_array_foreach(total, i, sum) {
+    if (document_boolean(sum, "weakens", true))
+      json_array_append(texts, json_object_get(sum, "text"));
+  }
+  return texts;
+}

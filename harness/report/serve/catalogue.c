@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "harness/report/search/search.h"
+
 /* Depth of the deepest run directory: STORE/nights/NIGHT/tasks/TASK/ATTEMPT/store/TEST/TIME. */
 #define DEPTH_MAX 8
 /* File timestamps are coarse, so a file that changed within this time may change again without getting a new
@@ -16,7 +18,7 @@ struct node {
   uint64_t stamp; /* Result of stamp_of() when this directory was last read. 0 forces a reread. */
   enum row_kind kind;
   json_t *row;
-  struct node *children; /* subdirectories, sorted by name */
+  struct node *children; /* subdirectories and summaries of searches, sorted by name */
   size_t child_count;
 };
 
@@ -49,14 +51,15 @@ static bool is_leaf(enum row_kind kind) {
 }
 
 /* Returns a hash that changes whenever the directory `name` or its outcome file changes, or 0 if either
- * changed too recently for that to be reliable. */
+ * changed too recently for that to be reliable. An empty name stands for `parent` itself. */
 static uint64_t stamp_of(const struct visit *visit, int parent, const char *name, enum row_kind kind) {
   char outcome[NAME_MAX + 32];
-  snprintf(outcome, sizeof outcome, "%s/%s", name, row_outcome_file(kind));
+  snprintf(outcome, sizeof outcome, "%s/%s", *name ? name : ".", row_outcome_file(kind));
   const char *const paths[] = {name, outcome};
   uint64_t stamp = 0;
   struct stat info;
-  for (size_t i = 0; i < ARRAY_SIZE(paths) && fstatat(parent, paths[i], &info, AT_SYMLINK_NOFOLLOW) == 0;
+  for (size_t i = 0;
+       i < ARRAY_SIZE(paths) && fstatat(parent, paths[i], &info, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH) == 0;
        i++) {
     const int64_t facts[] = {(int64_t)info.st_ino, info.st_size, info.st_ctim.tv_sec, info.st_ctim.tv_nsec};
     if (llabs(visit->now - info.st_ctime) < SETTLED_AFTER_S)
@@ -73,7 +76,7 @@ static void read_children(struct node *node, const struct place *place) {
   struct node *children = count > 0 ? xcalloc(count, sizeof *children) : NULL;
   size_t used = 0, old = 0;
   for (size_t i = 0; i < count; i++) {
-    if (!S_ISDIR(entries[i].info.st_mode))
+    if (!row_may_exist(&entries[i]))
       continue;
     while (old < node->child_count && strverscmp(node->children[old].name, entries[i].name) < 0)
       old++;
@@ -94,7 +97,7 @@ static void read_children(struct node *node, const struct place *place) {
  * request. */
 static void read_node(const struct visit *visit, struct node *node, const struct place *place) {
   bool changing = false;
-  const uint64_t before = stamp_of(visit, place->fd, ".", node->kind);
+  const uint64_t before = stamp_of(visit, place->fd, "", node->kind);
   const enum row_kind kind = row_kind_of(place);
   const bool same_outcome = strcmp(row_outcome_file(kind), row_outcome_file(node->kind)) == 0;
   node->kind = kind;
@@ -113,6 +116,9 @@ static void visit_node(const struct visit *visit, struct node *node, const struc
 
 static void visit_child(const struct visit *visit, struct node *node, const struct place *parent, int depth) {
   struct place place;
+  /* A run holds no search, so the page of a running search need not wait for a scan of the runs. */
+  if (visit->wanted == ROW_SEARCH && node->kind == ROW_RUN)
+    return;
   if (is_leaf(node->kind) && node->stamp != 0 &&
       node->stamp == stamp_of(visit, parent->fd, node->name, node->kind)) {
     collect(visit, node);
@@ -128,14 +134,14 @@ static void visit_child(const struct visit *visit, struct node *node, const stru
 }
 
 static void visit_node(const struct visit *visit, struct node *node, const struct place *place, int depth) {
-  if (node->stamp == 0 || node->stamp != stamp_of(visit, place->fd, ".", node->kind))
+  if (node->stamp == 0 || node->stamp != stamp_of(visit, place->fd, "", node->kind))
     read_node(visit, node, place);
   collect(visit, node);
   for (size_t i = 0; depth < DEPTH_MAX && i < node->child_count && !*visit->catalogue->stopping; i++)
     visit_child(visit, &node->children[i], place, depth + 1);
 }
 
-json_t *catalogue_rows(struct catalogue *catalogue, enum row_kind kind) {
+static json_t *stored_rows(struct catalogue *catalogue, enum row_kind kind) {
   pthread_mutex_lock(&catalogue->lock);
   const struct visit visit = {
       .catalogue = catalogue, .wanted = kind, .rows = json_array(), .now = time_wall_ns() / NS_PER_S};
@@ -148,6 +154,16 @@ json_t *catalogue_rows(struct catalogue *catalogue, enum row_kind kind) {
   }
   pthread_mutex_unlock(&catalogue->lock);
   return visit.rows;
+}
+
+json_t *catalogue_rows(struct catalogue *catalogue, enum row_kind kind) {
+  if (kind != ROW_SEARCH && kind != ROW_FINDING)
+    return stored_rows(catalogue, kind);
+  json_t *summaries = stored_rows(catalogue, ROW_SEARCH), *searches = searches_without_copies(summaries),
+         *rows = kind == ROW_FINDING ? searches_finding_rows(searches) : json_incref(searches);
+  json_decref(searches);
+  json_decref(summaries);
+  return rows;
 }
 
 struct catalogue *catalogue_new(const struct root *roots, size_t count, const atomic_bool *stopping) {

@@ -1,8 +1,9 @@
 /* catalogue.h: a cache of the list rows for everything under the served roots.
  *
- * The cache is a tree of directories in which runs are the leaves. Every request checks the change time of
- * each directory and of its outcome file, and rereads only those that changed. A list is therefore never
- * stale, on any file system, and costs two stat() calls per run. The functions are thread-safe. */
+ * The cache is a tree of directories in which runs and the summaries of searches are the leaves. Every
+ * request checks the change time of each directory and of its outcome file, and rereads only those that
+ * changed. A list is therefore never stale, on any file system, and costs two stat() calls per run. The
+ * functions are thread-safe. */
 #ifndef ASSAY_HARNESS_REPORT_SERVE_CATALOGUE_H
 #define ASSAY_HARNESS_REPORT_SERVE_CATALOGUE_H
 

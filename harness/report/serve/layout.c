@@ -1,21 +1,11 @@
 #include "harness/report/serve/layout.h"
 
-#include <ctype.h>
 #include <fnmatch.h>
-#include <math.h>
 #include <stdlib.h>
 
 #include "harness/report/serve/query.h"
 
 #define FILES_SHOWN_MAX 1000
-
-void url_append(struct bytes *out, const char *text) {
-  for (const unsigned char *at = (const unsigned char *)text; *at; at++)
-    if ((*at < 0x80 && isalnum(*at)) || strchr("/-._~,", *at))
-      bytes_append_u8(out, *at);
-    else
-      bytes_append_format(out, "%%%02X", *at);
-}
 
 static void append_argument(struct bytes *page, size_t begin, const char *name, const char *value) {
   if (!value || !*value)
@@ -43,11 +33,14 @@ void layout_begin(struct bytes *page, const char *title, enum row_kind section) 
   html_raw(page, "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
                  "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"><title>");
   html_text(page, title);
-  html_raw(page, " · assay</title><link rel=\"icon\" href=\"data:,\">"
-                 "<link rel=\"stylesheet\" href=\"/page.css\"><link rel=\"stylesheet\" href=\"/serve.css\">"
-                 "<script src=\"/serve.js\" defer></script></head><body>\n<nav class=\"site\"><b>assay</b>");
+  html_raw(
+      page,
+      " · assay</title><link rel=\"icon\" href=\"data:,\">"
+      "<link rel=\"stylesheet\" href=\"/page.css\"><link rel=\"stylesheet\" href=\"/search.css\">"
+      "<link rel=\"stylesheet\" href=\"/serve.css\">"
+      "<script src=\"/serve.js\" defer></script></head><body>\n<nav class=\"site\"><a href=\"/\"><b>assay</b></a>");
   for (const struct list *list = lists; list < lists + ARRAY_SIZE(lists); list++)
-    html_format(page, "<a href=\"/%s\"%s>%s</a>", list->kind == ROW_RUN ? "" : list->name,
+    html_format(page, "<a href=\"/%s\"%s>%s</a>", list->name,
                 list->kind == section ? " aria-current=\"page\"" : "", list->title);
   html_raw(page, "</nav>\n<p id=\"offline\" role=\"status\" hidden></p><main>\n");
 }
@@ -81,26 +74,8 @@ void layout_trail(struct bytes *page, const struct place *place) {
   free(path);
 }
 
-/* Returns the CSS class that colours a state: "valid", "invalid", "running", "skipped", or "odd" for all
- * other states. */
-static const char *colour_of(const char *state) {
-  if (strcmp(state, "valid") == 0 || strcmp(state, "found") == 0 || strcmp(state, "expected") == 0)
-    return "valid";
-  if (strcmp(state, "invalid") == 0 || strcmp(state, "unexpected") == 0)
-    return "invalid";
-  if (strcmp(state, "running") == 0)
-    return "running";
-  return strcmp(state, "skipped") == 0 ? "skipped" : "odd";
-}
-
-void layout_state(struct bytes *page, const char *state) {
-  html_format(page, "<span class=\"state %s\">", colour_of(state));
-  html_text(page, state);
-  html_raw(page, "</span>");
-}
-
-void layout_begin_row(struct bytes *page, const struct place *place, enum row_kind kind, const json_t *row,
-                      const char *heading) {
+void layout_begin_place(struct bytes *page, const struct place *place, enum row_kind kind,
+                        const json_t *row) {
   char title[300];
   const char *state = document_string(row, "state", "");
   snprintf(title, sizeof title, "%s · %s", shortened(state, 40),
@@ -114,11 +89,19 @@ void layout_begin_row(struct bytes *page, const struct place *place, enum row_ki
   int reload_seconds = 0;
   if (changing && kind == ROW_RUN)
     reload_seconds = 1;
+  else if (changing && kind == ROW_SEARCH)
+    reload_seconds = 2;
   else if (changing || may_go_on)
     reload_seconds = 5;
   layout_live_begin(page, reload_seconds);
-  html_format(page, "<h1 class=\"%s\">", colour_of(state));
-  layout_state(page, state);
+}
+
+void layout_begin_row(struct bytes *page, const struct place *place, enum row_kind kind, const json_t *row,
+                      const char *heading) {
+  const char *state = document_string(row, "state", "");
+  layout_begin_place(page, place, kind, row);
+  html_format(page, "<h1 class=\"%s\">", element_colour(state));
+  element_state(page, state);
   html_raw(page, " ");
   html_text(page, heading);
   html_raw(page, "</h1>\n");
@@ -132,65 +115,13 @@ void layout_link(struct bytes *page, const char *relative, const char *after, co
   html_raw(page, "</a>");
 }
 
-void layout_fact(struct bytes *page, const char *name, const char *text) {
-  if (!text || !*text)
-    return;
-  html_raw(page, "<div>");
-  html_element(page, "dt", NULL, name);
-  html_element(page, "dd", NULL, text);
-  html_raw(page, "</div>");
-}
-
-static const char *long_duration_text(double seconds, char out[COUNT_TEXT_SIZE]) {
-  const int whole = (int)fmin(seconds + 0.5, 1e9);
-  if (whole < 3600)
-    snprintf(out, COUNT_TEXT_SIZE, "%d min %02d s", whole / 60, whole % 60);
-  else
-    snprintf(out, COUNT_TEXT_SIZE, "%d h %02d min", whole / 3600, whole / 60 % 60);
-  return out;
-}
-
-const char *layout_figure(const json_t *object, const char *member, char out[COUNT_TEXT_SIZE]) {
-  char count[COUNT_TEXT_SIZE];
-  const json_t *value = json_object_get(object, member);
-  const char *text = json_string_value(value);
-  if (text && strcmp(member, "time") == 0 && strlen(text) == strlen("2026-12-24T02:57:23Z")) {
-    snprintf(out, COUNT_TEXT_SIZE, "%.10s %.8s", text, text + 11);
-    return out;
-  }
-  if (!json_is_number(value) || json_number_value(value) < 0)
-    return text;
-  if (strcmp(member, "rate") == 0) {
-    snprintf(out, COUNT_TEXT_SIZE, "%.28s/s", count_text(json_integer_value(value), count));
-    return out;
-  }
-  if (strcmp(member, "seconds") == 0 && json_number_value(value) >= 120)
-    return long_duration_text(json_number_value(value), out);
-  return figure_text(member, value, out);
-}
-
-void layout_value(struct bytes *page, const json_t *value) {
-  if (json_is_string(value)) {
-    html_text(page, json_string_value(value));
-  } else if (json_is_string(json_array_get(value, 0))) {
-    for (size_t i = 0; i < json_array_size(value); i++) {
-      html_raw(page, i > 0 ? ", " : "");
-      layout_value(page, json_array_get(value, i));
-    }
-  } else if (value) {
-    char *text = json_dumps(value, JSON_ENCODE_ANY);
-    html_text(page, text ? text : "");
-    free(text);
-  }
-}
-
 /* ---- Files ---- */
 
 /* Returns true if a file should open in the line viewer. Pages and images open directly, and archives and
  * binary files are downloaded. */
 static bool is_read_by_lines(const char *name) {
-  static const char *const others[] = {"report.html", "*.svg", "*.tar.*", "*.tgz",
-                                       "*.pcap",      "core",  "core.*"};
+  static const char *const others[] = {"report.html", "search*.html", "merged*.html", "*.svg", "*.tar.*",
+                                       "*.tgz",       "*.pcap",       "core",         "core.*"};
   for (size_t i = 0; i < ARRAY_SIZE(others); i++)
     if (fnmatch(others[i], name, 0) == 0)
       return false;

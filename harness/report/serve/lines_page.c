@@ -87,14 +87,14 @@ static void event_row(struct bytes *page, const struct line_reader *reader, json
     if (strcmp(event_columns[i], "time") == 0 && json_is_number(value))
       html_format(page, "%.6f", (json_number_value(value) - zero_ns) / 1e9);
     else
-      layout_value(page, value);
+      element_value(page, value);
     json_object_del(event, event_columns[i]);
   }
   json_object_foreach(event, name, value) {
     html_raw(page, strcmp(name, "error") == 0 ? " <span>" : " <small>");
     html_text(page, name);
     html_raw(page, "=");
-    layout_value(page, value);
+    element_value(page, value);
     html_raw(page, strcmp(name, "error") == 0 ? "</span>" : "</small>");
   }
   html_raw(page, "</td></tr>\n");

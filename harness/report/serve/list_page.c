@@ -4,6 +4,8 @@
 #include "harness/report/serve/pages.h"
 
 #define CHOICES_MAX 300
+#define NOTES_SHOWN_MAX 2
+#define NEWEST_SEARCHES 5
 
 static void count_value(json_t *counts, const json_t *value) {
   const char *text = json_string_value(value);
@@ -121,7 +123,7 @@ static void verdicts(struct bytes *page, const struct list *list, const json_t *
     html_format(page, "<a%s", strcmp(choice->text, chosen) == 0 ? " aria-current=\"true\"" : "");
     layout_href(page, arguments, "verdict", choice->text);
     html_raw(page, ">");
-    layout_state(page, choice->text);
+    element_state(page, choice->text);
     html_format(page, " <b>%s</b></a>", count_text(choice->count, count));
   }
   html_raw(page, "</nav>\n");
@@ -144,14 +146,19 @@ static void heading(struct bytes *page, const struct list_field *column, const j
   if (sorted)
     html_format(page, " aria-sort=\"%s\"", downwards ? "descending" : "ascending");
   html_raw(page, "><a");
-  layout_href(page, arguments, "sort", next);
-  html_format(page, ">%s%s</a></th>", column->name, is_time ? " (UTC)" : "");
+  if (arguments)
+    layout_href(page, arguments, "sort", next);
+  html_format(page, ">%s%s</a></th>", column->title ?: column->name, is_time ? " (UTC)" : "");
+}
+
+static bool is_weak_pass(const json_t *row) {
+  return document_is(row, "state", "valid") && json_array_size(json_object_get(row, "notes")) > 0;
 }
 
 static void cell(struct bytes *page, const struct list_field *column, const json_t *row) {
   char figure[COUNT_TEXT_SIZE];
   const char *text = column->shown ? document_string(row, column->shown, NULL) : NULL;
-  text = text ? text : layout_figure(row, column->member, figure);
+  text = text ? text : element_figure(row, column->member, figure);
   html_format(page, "<td class=\"%s%s%s\">", column->name, column->is_number ? "" : " text",
               text ? "" : " none");
   if (strcmp(column->member, "time") == 0) {
@@ -159,7 +166,9 @@ static void cell(struct bytes *page, const struct list_field *column, const json
     html_text(page, text ? text : "?");
     html_raw(page, "</a>");
   } else if (strcmp(column->member, "state") == 0) {
-    layout_state(page, text ? text : "?");
+    element_state(page, text ? text : "?");
+    if (is_weak_pass(row))
+      html_raw(page, " <span class=\"state odd\">note</span>");
   } else {
     html_text(page, text ? text : "–");
   }
@@ -170,22 +179,41 @@ static void cell(struct bytes *page, const struct list_field *column, const json
   html_raw(page, "</td>");
 }
 
-/* Appends one row. Unless its state is valid, a second line shows the reason. */
+/* Appends the lines that explain a row: why it is not valid, what it found, or what limits its pass. */
+static void append_reasons(struct bytes *lines, const json_t *row) {
+  static const char *const members[] = {"sentence", "story", "titles"};
+  const json_t *notes = json_object_get(row, "notes");
+  for (size_t i = 0; i < ARRAY_SIZE(members) && !document_is(row, "state", "valid"); i++)
+    if (document_string(row, members[i], NULL))
+      html_element(lines, "div", NULL, document_string(row, members[i], ""));
+  for (size_t i = 0; i < json_array_size(notes) && i < NOTES_SHOWN_MAX && is_weak_pass(row); i++)
+    html_element(lines, "div", NULL, json_string_value(json_array_get(notes, i)) ?: "");
+}
+
 static void table_row(struct bytes *page, const struct list *list, const json_t *row) {
-  const char *why = document_string(row, "sentence", NULL), *detail = document_string(row, "story", NULL);
+  struct bytes reasons = {0};
   size_t count = 0;
   html_raw(page, "<tbody><tr>");
   for (; list->columns[count].name; count++)
     cell(page, &list->columns[count], row);
   html_raw(page, "</tr>");
-  if (why && strcmp(document_string(row, "state", ""), "valid") != 0) {
-    html_format(page, "<tr class=\"why\"><td colspan=\"%zu\">", count);
-    html_element(page, "div", NULL, why);
-    if (detail)
-      html_element(page, "div", NULL, detail);
-    html_raw(page, "</td></tr>");
-  }
+  append_reasons(&reasons, row);
+  if (reasons.size > 0)
+    html_format(page, "<tr class=\"why\"><td colspan=\"%zu\">%.*s</td></tr>", count, (int)reasons.size,
+                (const char *)reasons.data);
   html_raw(page, "</tbody>\n");
+  bytes_free(&reasons);
+}
+
+void list_table(struct bytes *page, const struct list *list, const json_t *rows, size_t first, size_t end,
+                const json_t *arguments) {
+  html_format(page, "<div class=\"wide\"><table class=\"list of-%s\"><thead><tr>", list->name);
+  for (const struct list_field *column = list->columns; column->name; column++)
+    heading(page, column, arguments);
+  html_raw(page, "</tr></thead>\n");
+  for (size_t i = first; i < end && i < json_array_size(rows); i++)
+    table_row(page, list, json_array_get(rows, i));
+  html_raw(page, "</table></div>\n");
 }
 
 static void page_link(struct bytes *page, const json_t *arguments, size_t number, const char *text) {
@@ -202,13 +230,8 @@ static void table(struct bytes *page, const struct list *list, const json_t *row
   const size_t count = json_array_size(rows), pages = (count + LIST_PAGE_ROWS - 1) / LIST_PAGE_ROWS;
   number = number < pages ? number : pages;
   const size_t first = (number - 1) * LIST_PAGE_ROWS, end = number < pages ? first + LIST_PAGE_ROWS : count;
-  html_raw(page, "<div class=\"wide\"><table class=\"list\"><thead><tr>");
-  for (const struct list_field *column = list->columns; column->name; column++)
-    heading(page, column, arguments);
-  html_raw(page, "</tr></thead>\n");
-  for (size_t i = first; i < end; i++)
-    table_row(page, list, json_array_get(rows, i));
-  html_format(page, "</table></div>\n<nav class=\"pages\"><span>%zu to %zu of %s</span>", first + 1, end,
+  list_table(page, list, rows, first, end, arguments);
+  html_format(page, "<nav class=\"pages\"><span>%zu to %zu of %s</span>", first + 1, end,
               count_text((int64_t)count, all));
   if (number > 1) {
     page_link(page, arguments, 1, "first");
@@ -226,13 +249,41 @@ static void table(struct bytes *page, const struct list *list, const json_t *row
   bytes_free(&href);
 }
 
-int list_page(struct bytes *page, const struct list *list, const json_t *rows, const json_t *arguments,
-              struct error *error) {
+/* Appends the newest searches and all running ones, and then the heading of the runs. */
+static void newest_searches(struct bytes *page, const json_t *searches, int64_t now_s) {
+  json_t *sorted = query_select(&lists[ROW_SEARCH], searches, NULL, now_s, NULL), *newest = json_array(),
+         *row;
+  size_t i;
+  json_array_foreach(sorted, i, row) {
+    if (i < NEWEST_SEARCHES || document_is(row, "state", "running"))
+      json_array_append(newest, row);
+  }
+  html_raw(page, "<div id=\"newest\" data-seconds=\"3\">");
+  if (json_array_size(newest) > 0) {
+    html_raw(page, "<h2>Searches</h2>\n");
+    list_table(page, &lists[ROW_SEARCH], newest, 0, SIZE_MAX, NULL);
+    html_format(page,
+                "<nav class=\"pages\"><span>%zu of %zu</span><a href=\"/searches\">all searches</a>"
+                "<a href=\"/findings\">all findings</a></nav>\n<h2>Runs</h2>\n",
+                json_array_size(newest), json_array_size(sorted));
+  }
+  html_raw(page, "</div>\n");
+  json_decref(newest);
+  json_decref(sorted);
+}
+
+int list_page(struct bytes *page, const struct list *list, const json_t *rows, const json_t *searches,
+              const json_t *arguments, struct error *error) {
   const int64_t now_s = time_wall_ns() / NS_PER_S, number = query_number(arguments, "page", 1, error);
   json_t *selected = number > 0 ? query_select(list, rows, arguments, now_s, error) : NULL;
   if (!selected)
     return ERR_BAD_INPUT;
-  layout_begin(page, list->title, list->kind);
+  if (searches) {
+    layout_begin(page, "Searches and runs", ROW_NONE);
+    newest_searches(page, searches, now_s);
+  } else {
+    layout_begin(page, list->title, list->kind);
+  }
   filters(page, list, rows, arguments);
   layout_live_begin(page, 3);
   if (json_array_size(rows) > 0)

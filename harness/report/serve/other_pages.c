@@ -17,14 +17,14 @@ static void facts(struct bytes *page, const json_t *object, const struct table_c
                   size_t count) {
   char text[COUNT_TEXT_SIZE];
   for (size_t i = 0; i < count; i++)
-    layout_fact(page, members[i].title, layout_figure(object, members[i].member, text));
+    element_fact(page, members[i].title, element_figure(object, members[i].member, text));
 }
 
 static void figure_cells(struct bytes *page, const json_t *object, const struct table_column *columns,
                          size_t count) {
   char figure[COUNT_TEXT_SIZE];
   for (size_t i = 0; i < count; i++) {
-    const char *text = layout_figure(object, columns[i].member, figure);
+    const char *text = element_figure(object, columns[i].member, figure);
     html_element(page, "td", NULL, text ? text : "–");
   }
 }
@@ -74,7 +74,7 @@ static void job_links(struct bytes *page, const struct place *night, const json_
 
 static void failed_job(struct bytes *page, const struct place *night, const json_t *job) {
   html_raw(page, "<article><h3>");
-  layout_state(page, result_verdict_name(job, "failed"));
+  element_state(page, result_verdict_name(job, "failed"));
   html_raw(page, " ");
   html_text(page, document_string(job, "cell", "?"));
   html_raw(page, "</h3>");
@@ -100,7 +100,7 @@ static void job_table(struct bytes *page, const struct place *night, const json_
     html_raw(page, "<tr>");
     html_element(page, "td", NULL, document_string(job, "cell", "?"));
     html_raw(page, "<td class=\"text\">");
-    layout_state(page, verdict);
+    element_state(page, verdict);
     html_raw(page, "</td>");
     figure_cells(page, job, columns, ARRAY_SIZE(columns));
     html_raw(page, "<td class=\"links\">");

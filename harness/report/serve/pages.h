@@ -4,18 +4,27 @@
 #ifndef ASSAY_HARNESS_REPORT_SERVE_PAGES_H
 #define ASSAY_HARNESS_REPORT_SERVE_PAGES_H
 
+#include "harness/report/serve/catalogue.h"
 #include "harness/report/serve/layout.h"
 #include "harness/report/serve/query.h"
 
 #define LIST_PAGE_ROWS 100
 
-/* Appends the page of a list. `rows` holds all its rows, before filtering. */
-int list_page(struct bytes *page, const struct list *list, const json_t *rows, const json_t *arguments,
-              struct error *error);
+/* Appends the page of a list. `rows` holds all its rows, before filtering. Unless `searches` is NULL, the
+ * newest of those rows come first. */
+int list_page(struct bytes *page, const struct list *list, const json_t *rows, const json_t *searches,
+              const json_t *arguments, struct error *error);
+
+/* Appends a table with the rows from `first` to before `end`. Without `arguments`, it cannot be sorted. */
+void list_table(struct bytes *page, const struct list *list, const json_t *rows, size_t first, size_t end,
+                const json_t *arguments);
+
+/* Appends the page of the search with this summary. With `is_file`, that is its self-contained form. */
+void search_page(struct bytes *page, const struct place *summary, struct catalogue *catalogue, bool is_file);
 
 /* Each of these appends the page of one kind of directory. `row` is the result of row_read() for that
- * directory. */
-void run_page(struct bytes *page, const struct place *run, const json_t *row);
+ * directory, and `searches` has the rows of all searches. */
+void run_page(struct bytes *page, const struct place *run, const json_t *row, const json_t *searches);
 void nightly_page(struct bytes *page, const struct place *night, const json_t *row);
 void comparison_page(struct bytes *page, const struct place *place, const json_t *row);
 void seed_page(struct bytes *page, const struct place *place, const json_t *row);

@@ -19,10 +19,10 @@ static void figures(struct bytes *page, const json_t *now) {
     snprintf(primary, sizeof primary, "%s, term %lld", shortened(node, 32), (long long)term);
   html_raw(page, "<dl class=\"facts large\" id=\"now\">");
   for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
-    layout_fact(page, counts[i], layout_figure(now, counts[i], text));
+    element_fact(page, counts[i], element_figure(now, counts[i], text));
   if (node || !document_boolean(now, "leaderless", false))
-    layout_fact(page, "primary", primary);
-  layout_fact(page, "faults", *faults ? faults : "none");
+    element_fact(page, "primary", primary);
+  element_fact(page, "faults", *faults ? faults : "none");
   html_raw(page, "</dl>\n");
 }
 
@@ -74,7 +74,7 @@ static bool describe(struct bytes *page, const json_t *event) {
       if (json_is_null(value) && m == 0)
         html_raw(page, "none");
       else if (json_is_string(value) || json_array_size(value) > 0)
-        layout_value(page, value);
+        element_value(page, value);
       html_raw(page, " ");
     }
     return true;

@@ -13,6 +13,31 @@
 #define VERDICT WORDS("verdict", "state")
 
 const struct list lists[ROW_NONE] = {
+    [ROW_SEARCH] =
+        {.name = "searches",
+         .title = "Searches",
+         .empty =
+             "No searches yet. Start one with <code>assay run --for 10m</code>, and it will appear here.",
+         .kind = ROW_SEARCH,
+         .columns = {WORDS("time", "time"), VERDICT, WORDS("test", "name"), WORDS("version", "version"),
+                     NUMBER("new", "new"), NUMBER("known", "known"), NUMBER("runs", "runs"),
+                     NUMBER("duration", "seconds")},
+         .filters = {VERDICT, WORDS("test", "name"), WORDS("system", "system")}},
+    [ROW_FINDING] = {.name = "findings",
+                     .title = "Findings",
+                     .empty = "No search has had a finding.",
+                     .kind = ROW_FINDING,
+                     .columns = {{.name = "time", .member = "time", .title = "last"},
+                                 {.name = "verdict", .member = "state", .title = "state"},
+                                 WORDS("system", "system"),
+                                 WORDS("finding", "title"),
+                                 WORDS("first", "first_time"),
+                                 NUMBER("searches", "searches"),
+                                 {.name = "absent",
+                                  .member = "searches_since",
+                                  .title = "searches since",
+                                  .is_number = true}},
+                     .filters = {VERDICT, WORDS("system", "system")}},
     [ROW_RUN] = {.name = "runs",
                  .title = "Runs",
                  .empty = "No runs yet. Start one with <code>assay run</code>, and it will appear "
@@ -28,7 +53,7 @@ const struct list lists[ROW_NONE] = {
                              NUMBER("duration", "seconds"),
                              NUMBER("size", "bytes")},
                  .filters = {VERDICT, WORDS("test", "name"), WORDS("system", "system"),
-                             WORDS("fault", "fault_names")}},
+                             WORDS("fault", "fault_names"), WORDS("search", "search")}},
     [ROW_NIGHTLY] = {.name = "nights",
                      .title = "Nightly runs",
                      .empty = "No nightly runs here. <code>assay serve --nightly build/nightly</code> shows "
@@ -213,10 +238,12 @@ static int check_names(const struct list *list, const json_t *arguments, struct 
 /* Validates the verdict filter. It accepts the known verdicts and any state that some row has. */
 static int check_verdicts(const struct list *list, const json_t *rows, const char *choices,
                           struct error *error) {
-  static const char *const of_runs[] = {STORE_ENDED_STATES, "running", NULL}, *const of_comparisons[] = {
-                                                                                  "expected", "unexpected",
-                                                                                  "damaged", NULL};
-  const char *const *known = list->kind == ROW_COMPARISON ? of_comparisons : of_runs;
+  static const char *const of_runs[] = {STORE_ENDED_STATES, "running", NULL};
+  static const char *const of_comparisons[] = {"expected", "unexpected", "damaged", NULL};
+  static const char *const of_findings[] = {"new", "known", NULL};
+  static const char *const *const special[ROW_NONE] = {
+      [ROW_COMPARISON] = of_comparisons, [ROW_FINDING] = of_findings};
+  const char *const *known = special[list->kind] ?: of_runs;
   struct list_field words[ARRAY_SIZE(of_runs)] = {0};
   char word[256];
   for (size_t i = 0; known[i]; i++)

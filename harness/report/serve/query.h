@@ -13,6 +13,7 @@
 struct list_field {
   const char *name, *member;
   const char *shown; /* member to display instead, if the row has it; may be NULL */
+  const char *title; /* heading to display instead of the name; may be NULL */
   bool is_number;
 };
 

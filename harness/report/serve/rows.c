@@ -3,18 +3,25 @@
 #include <fnmatch.h>
 #include <math.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "harness/common/document.h"
 #include "harness/common/live.h"
 #include "harness/judge/verdict/reader.h"
+#include "harness/report/search/search.h"
 #include "harness/report/serve/layout.h"
+#include "harness/store/searches.h"
 #include "harness/store/store.h"
 
 #define JOBS_MAX_BYTES (64 << 20)
 #define PROGRESS_TAIL_BYTES (32 << 10) /* about three minutes of records */
 
+bool row_may_exist(const struct place_entry *entry) {
+  return S_ISDIR(entry->info.st_mode) || searches_is_summary_name(entry->name);
+}
+
 enum row_kind row_kind_of(const struct place *directory) {
+  if (!S_ISDIR(directory->info.st_mode))
+    return ROW_SEARCH;
   if (place_has(directory, STORE_SEED_MARK) && !place_has(directory, "test.json"))
     return ROW_SEED;
   for (const char *const *mark = store_run_marks; *mark; mark++)
@@ -75,14 +82,9 @@ static void set_damaged(json_t *row, const struct error *error) {
  * the modification time changes with its files. */
 static json_t *row_begin(const char *path, const struct stat *info) {
   struct bytes url = {0}, text = {0};
-  struct tm utc = {0};
-  char time[32];
   json_t *row = json_object();
   const int64_t named_s = store_time_of_name(basename(path));
-  const time_t time_s = named_s >= 0 ? (time_t)named_s : info->st_mtime;
-  gmtime_r(&time_s, &utc);
-  strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", &utc);
-  set_text(row, "time", time);
+  json_object_set_new(row, "time", document_time(named_s >= 0 ? named_s : info->st_mtime));
   bytes_append_shown(&text, path, strlen(path));
   set_bytes(row, "path", &text);
   bytes_append_u8(&url, '/');
@@ -153,6 +155,14 @@ static void set_faults(json_t *row, const json_t *result) {
   json_decref(families);
 }
 
+/* Lists the notes that weaken a pass. */
+static void set_notes(json_t *row, const json_t *result) {
+  json_t *caveats = json_array();
+  caveats_add_up(caveats, result);
+  json_object_set_new(row, "notes", caveats_weakening(caveats));
+  json_decref(caveats);
+}
+
 static void set_result(json_t *row, const json_t *result) {
   const double seconds = document_number(result, "seconds", 0);
   copy_text(row, "sentence", result, "sentence");
@@ -166,6 +176,7 @@ static void set_result(json_t *row, const json_t *result) {
     document_set(row, "rate", llround((double)count_of(result, "operations") / seconds));
   }
   set_faults(row, result);
+  set_notes(row, result);
 }
 
 static void set_progress(json_t *row, const struct place *run) {
@@ -208,10 +219,11 @@ static void read_run(json_t *row, const struct place *run, char *directory, bool
   copy_text(row, "name", test, "name");
   if (test)
     set_text(row, "system", slash && slash[1] ? slash + 1 : system);
-  static const char *const texts[] = {"workload", "nemesis", "bug"};
+  static const char *const texts[] = {"workload", "nemesis", "bug", "search"};
   for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
     copy_text(row, texts[i], test, texts[i]);
   copy_text(row, "commit", json_object_get(test, "versions"), "commit");
+  copy_text(row, "version", json_object_get(test, "versions"), "system");
   copy_number(row, "nodes", test, "nodes");
   copy_number(row, "seed", test, "seed");
   if (result) {
@@ -329,12 +341,30 @@ static void read_seed(json_t *row, const struct place *place) {
   json_decref(result);
 }
 
+/* ---- Searches ---- */
+
+/* The URL of a search is that of the page which it writes. */
+static void read_search(json_t *row, const struct place *summary, const char *on_disk, bool *changing) {
+  struct bytes url = {0};
+  char *page = searches_path_with(summary->path, ".html");
+  json_t *search = search_row(on_disk);
+  json_object_del(search, "path");
+  json_object_update_new(row, search);
+  bytes_append_u8(&url, '/');
+  url_append(&url, page);
+  set_bytes(row, "url", &url);
+  *changing = document_is(row, "state", "running");
+  free(page);
+}
+
 json_t *row_read(const struct place *directory, enum row_kind kind, bool *changing) {
   json_t *row = row_begin(directory->path, &directory->info);
   char *on_disk = place_on_disk(directory);
   *changing = false;
   if (kind == ROW_RUN)
     read_run(row, directory, on_disk, changing);
+  else if (kind == ROW_SEARCH)
+    read_search(row, directory, on_disk, changing);
   else if (kind == ROW_NIGHTLY)
     read_nightly(row, directory, on_disk, changing);
   else if (kind == ROW_COMPARISON)

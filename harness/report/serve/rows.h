@@ -6,8 +6,18 @@
 
 #include "harness/store/privacy/place.h"
 
-enum row_kind { ROW_RUN, ROW_NIGHTLY, ROW_COMPARISON, ROW_SEED, ROW_NONE /* any other directory */ };
+enum row_kind {
+  ROW_SEARCH,  /* The only kind that is a file: the summary of a search */
+  ROW_FINDING, /* Has no place; its rows are derived from those of the searches. */
+  ROW_RUN,
+  ROW_NIGHTLY,
+  ROW_COMPARISON,
+  ROW_SEED,
+  ROW_NONE /* any other directory */
+};
 
+/* Returns true if an entry of a directory is a directory too, or the summary of a search. */
+bool row_may_exist(const struct place_entry *entry);
 enum row_kind row_kind_of(const struct place *directory);
 
 /* Returns the name of the file that holds the outcome for this kind of directory. */

@@ -4,11 +4,12 @@
 
 #include "harness/judge/verdict/reader.h"
 #include "harness/report/findings.h"
+#include "harness/report/repeat.h"
+#include "harness/report/search/search.h"
 #include "harness/report/serve/pages.h"
 #include "harness/report/summary.h"
 #include "harness/store/store.h"
 
-#define SCHEDULE_SHOWN_MAX 200
 #define LINES_BEFORE 10 /* context lines when linking to an operation in the history */
 
 static bool has_history(const struct place *run) {
@@ -32,11 +33,11 @@ static void actions(struct bytes *page, const struct place *run, bool running) {
 }
 
 static void facts(struct bytes *page, const json_t *row, const json_t *result) {
-  static const struct table_column of_test[] = {{"began (UTC)", "time"},    {"system", "system"},
-                                                {"injected defect", "bug"}, {"workload", "workload"},
-                                                {"nodes", "nodes"},         {"nemesis", "nemesis"},
-                                                {"seed", "seed"},           {"commit", "commit"},
-                                                {"size", "bytes"}},
+  static const struct table_column of_test[] = {{"began (UTC)", "time"},      {"system", "system"},
+                                                {"its version", "version"},   {"injected defect", "bug"},
+                                                {"workload", "workload"},     {"nodes", "nodes"},
+                                                {"nemesis", "nemesis"},       {"seed", "seed"},
+                                                {"Assay's commit", "commit"}, {"size", "bytes"}},
                                    of_load[] = {{"operations", "operations"},
                                                 {"rate", "rate"},
                                                 {"duration", "seconds"},
@@ -48,17 +49,17 @@ static void facts(struct bytes *page, const json_t *row, const json_t *result) {
   if (result) {
     html_raw(page, "<dl class=\"facts large\">");
     for (size_t i = 0; i < ARRAY_SIZE(of_load); i++)
-      layout_fact(page, of_load[i].title, layout_figure(row, of_load[i].member, text));
+      element_fact(page, of_load[i].title, element_figure(row, of_load[i].member, text));
     if (findings_leader_is_known(result))
-      layout_fact(page, "elections", layout_figure(result, "elections", text));
+      element_fact(page, "elections", element_figure(result, "elections", text));
     for (size_t i = 0; i < ARRAY_SIZE(of_result); i++)
-      layout_fact(page, of_result[i].title, layout_figure(result, of_result[i].member, text));
-    layout_fact(page, "availability without faults", findings_availability(result));
+      element_fact(page, of_result[i].title, element_figure(result, of_result[i].member, text));
+    element_fact(page, "availability without faults", findings_availability(result));
     html_raw(page, "</dl>\n");
   }
   html_raw(page, "<dl class=\"facts\">");
   for (size_t i = 0; i < ARRAY_SIZE(of_test); i++)
-    layout_fact(page, of_test[i].title, layout_figure(row, of_test[i].member, text));
+    element_fact(page, of_test[i].title, element_figure(row, of_test[i].member, text));
   html_raw(page, "</dl>\n");
 }
 
@@ -73,7 +74,7 @@ static void counterexample(struct bytes *page, const json_t *result) {
     const unsigned long long index = (unsigned long long)json_integer_value(json_array_get(indexes, i)),
                              line = index + 2;
     html_raw(page, "<li><code>");
-    layout_value(page, json_array_get(texts, i));
+    element_value(page, json_array_get(texts, i));
     html_format(page, "</code> <a href=\"history.jsonl?from=%llu#%llu\">index %llu</a></li>",
                 line > LINES_BEFORE ? line - LINES_BEFORE : 1, line, index);
   }
@@ -95,69 +96,54 @@ static void section(struct bytes *page, const char *title, const struct table_co
 }
 
 static void schedule(struct bytes *page, const struct place *run) {
-  char at[COUNT_TEXT_SIZE], lasted[COUNT_TEXT_SIZE];
   struct error error = {0};
   json_t *document = place_document(run, "schedule.json", &error);
-  const json_t *faults = json_object_get(document, "faults");
-  const size_t count = json_array_size(faults);
   if (error.code == ERR_NOT_FOUND)
     return;
   html_raw(page, "<h2 id=\"schedule\">Schedule</h2>\n");
-  if (count == 0)
-    html_element(page, "p", NULL, document ? "No faults were injected." : error.message);
+  if (document)
+    repeat_append_faults(page, document);
   else
-    html_raw(page, "<div class=\"wide\"><table><tr><th>at</th><th>for</th><th class=\"text\">fault</th><th "
-                   "class=\"text\">targets</th><th class=\"text\">primary at the time</th></tr>\n");
-  for (size_t i = 0; i < count && i < SCHEDULE_SHOWN_MAX; i++) {
-    static const char *const members[] = {"fault", "targets", "primary"};
-    const json_t *fault = json_array_get(faults, i);
-    /* Like the headline, the table gives the time at which the fault took effect. */
-    snprintf(at, sizeof at, "%.3f s",
-             (document_number(fault, "at_ms", 0) + document_number(fault, "took_ms", 0)) / 1e3);
-    const char *begin = json_is_number(json_object_get(fault, "at_ms")) ? at : NULL,
-               *length = layout_figure(fault, "for_ms", lasted);
-    html_raw(page, "<tr>");
-    html_element(page, "td", NULL, begin ? begin : "–");
-    html_element(page, "td", NULL, length ? length : "–");
-    for (size_t m = 0; m < ARRAY_SIZE(members); m++) {
-      const json_t *value = json_object_get(fault, members[m]);
-      html_raw(page, "<td class=\"text\">");
-      layout_value(page, json_is_null(value) ? NULL : value);
-      html_raw(page, "</td>");
-    }
-    html_raw(page, "</tr>\n");
-  }
-  html_raw(page, count > 0 ? "</table></div>\n<p class=\"dim\">" : "<p class=\"dim\">");
-  if (count > SCHEDULE_SHOWN_MAX)
-    html_format(page, "… and %zu more. ", count - SCHEDULE_SHOWN_MAX);
-  html_raw(page, "Full schedule: <a href=\"schedule.json\">schedule.json</a></p>\n");
+    html_element(page, "p", NULL, error.message);
+  html_raw(page, "<p class=\"dim\">Full schedule: <a href=\"schedule.json\">schedule.json</a></p>\n");
   json_decref(document);
 }
 
-static void command(struct bytes *page, const char *words, const struct place *run, const char *comment) {
-  struct bytes line = {0};
+static void commands(struct bytes *page, const struct place *run, const json_t *test, const char *state) {
   char *directory = place_on_disk(run);
-  bytes_append_format(&line, "assay %s ", words);
-  bytes_append_format(&line, "%s%s", shell_word(directory),
-                      strcmp(words, "replay") == 0 ? store_flag_of_run(directory) : "");
-  bytes_append_u8(&line, 0);
-  html_element(page, "p", "class=\"dim\"", comment);
-  html_element(page, "pre", NULL, (const char *)line.data);
-  bytes_free(&line);
+  repeat_append_commands(page, directory, test);
+  if (strcmp(state, "unfinished") == 0) {
+    struct bytes line = {0};
+    bytes_append_format(&line, "assay judge %s", shell_word(directory));
+    element_command(page,
+                    "The clients' records are intact. To merge and judge them:", (const char *)line.data);
+    bytes_free(&line);
+  }
   free(directory);
 }
 
-static void reproduce_section(struct bytes *page, const struct place *run, const json_t *test,
-                              const char *state) {
-  html_raw(page, "<h2>Again</h2>\n");
-  html_element(page, "pre", NULL, document_string(test, "command", ""));
-  if (place_has(run, "schedule.json"))
-    command(page, "replay", run, "To replay the recorded faults:");
-  if (strcmp(state, "unfinished") == 0)
-    command(page, "judge", run, "The clients' records are intact. To merge and judge them:");
+/* Links to the search that made the run, and to each finding that the run shows. */
+static void origin(struct bytes *page, const json_t *row, const json_t *searches) {
+  const json_t *search = searches_find_of_run(searches, row), *finding;
+  const char *url = document_string(search, "url", NULL), *before = ", and shows its finding ";
+  char time[COUNT_TEXT_SIZE], anchor[COUNT_TEXT_SIZE];
+  size_t i;
+  if (!search)
+    return;
+  html_raw(page, "<p id=\"origin\">This run belongs to the search of ");
+  element_link(page, url, "", element_figure(search, "time", time) ?: "?");
+  json_array_foreach(json_object_get(search, "findings"), i, finding) {
+    if (!document_lists(json_object_get(finding, "runs"), store_run_name(document_string(row, "path", ""))))
+      continue;
+    html_raw(page, before);
+    snprintf(anchor, sizeof anchor, "#" FINDING_ANCHOR "%zu", i + 1);
+    element_link(page, url, anchor, document_string(finding, "title", "?"));
+    before = " and ";
+  }
+  html_raw(page, ".</p>\n");
 }
 
-void run_page(struct bytes *page, const struct place *run, const json_t *row) {
+void run_page(struct bytes *page, const struct place *run, const json_t *row, const json_t *searches) {
   const char *state = document_string(row, "state", ""), *reason = document_string(row, "story", NULL);
   const bool running = strcmp(state, "running") == 0;
   json_t *test = place_document(run, "test.json", NULL),
@@ -167,6 +153,7 @@ void run_page(struct bytes *page, const struct place *run, const json_t *row) {
   if (reason)
     html_element(page, "p", "class=\"reason\"", reason);
   findings_append_remarks(page, result);
+  origin(page, row, searches);
   actions(page, run, running);
   if (!result)
     progress_section(page, run, test, running);
@@ -181,7 +168,7 @@ void run_page(struct bytes *page, const struct place *run, const json_t *row) {
   html_raw(page, "</div>\n");
   schedule(page, run);
   if (test)
-    reproduce_section(page, run, test, state);
+    commands(page, run, test, state);
   html_raw(page, "<h2 id=\"files\">Logs and files</h2>\n");
   layout_files(page, run, 2);
   layout_live_end(page);

@@ -295,7 +295,7 @@ int serve_command(int argc, char **argv) {
           .program = "assay serve",
           .examples = serve_examples,
           .summary =
-              "Serves a read-only web view of a store: finished and live runs, nightly runs, "
+              "Serves a read-only web view of a store: searches and their findings, runs, nightly runs, "
               "comparisons and failed\n"
               "seeds. There is no login: anyone who can reach the address can read everything "
               "(see docs/how-to/inspect-and-reproduce.md for\n"

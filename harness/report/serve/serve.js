@@ -1,5 +1,5 @@
 // Every page works without this script. The script submits a filter as soon as it changes, makes whole list rows
-// clickable, and periodically refreshes the element #live from the server.
+// clickable, and periodically refreshes the elements with the attribute data-seconds from the server.
 "use strict";
 
 const filters = document.querySelector("form.filters");
@@ -36,12 +36,17 @@ function showWarning(message) {
   offline.hidden = !message;
 }
 
+// Identifies a <details> across refreshes, so that it stays open.
+const keyOf = (details) => `${details.closest("[id]").id} ${details.querySelector("summary").textContent}`;
+
 function take(markup) {
   const page = new DOMParser().parseFromString(markup, "text/html");
-  const fresh = page.getElementById("live");
-  showWarning(fresh ? "" : "This is no longer in the store.");
-  if (!fresh) return;
-  patch(document.getElementById("live"), fresh);
+  const parts = [...page.querySelectorAll("[data-seconds]")];
+  showWarning(parts.length ? "" : "This is no longer in the store.");
+  if (!parts.length) return;
+  const opened = [...document.querySelectorAll("details[open]")].map(keyOf);
+  for (const details of page.querySelectorAll("details")) details.open = opened.includes(keyOf(details));
+  for (const fresh of parts) patch(document.getElementById(fresh.id), fresh);
   document.title = page.title;
 }
 

@@ -10,8 +10,9 @@
 
 #include "harness/report/serve/masked.h"
 #include "harness/report/serve/pages.h"
+#include "harness/store/searches.h"
 
-extern const unsigned char report_page_css[], serve_serve_css[], serve_serve_js[];
+extern const unsigned char report_page_css[], report_search_css[], serve_serve_css[], serve_serve_js[];
 
 #define HTML "text/html; charset=utf-8"
 #define PLAIN "text/plain; charset=utf-8"
@@ -24,9 +25,9 @@ extern const unsigned char report_page_css[], serve_serve_css[], serve_serve_js[
 static const char page_policy[] = NOTHING "script-src 'self'; style-src 'self'; img-src 'self' data:; "
                                           "connect-src 'self'; form-action 'self'";
 static const char file_policy[] = NOTHING "style-src 'unsafe-inline'; sandbox";
-static const char report_policy[] =
-    NOTHING "script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; "
-            "connect-src data: blob:; worker-src blob:; form-action 'none'; sandbox allow-scripts";
+static const char report_policy[] = NOTHING
+    "script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; "
+    "connect-src data: blob:; worker-src blob:; form-action 'none'; sandbox allow-scripts allow-downloads";
 
 /* -- Responses ------------------------------------------------------------------------------------------- */
 
@@ -95,9 +96,23 @@ static int answer_list(struct site *site, const struct list *list, bool as_json,
                        struct site_answer *answer, struct error *error) {
   json_t *rows = catalogue_rows(site->catalogue, list->kind);
   const int status = as_json ? list_json(list, rows, arguments, answer, error)
-                             : list_page(&answer->body, list, rows, arguments, error);
+                             : list_page(&answer->body, list, rows, NULL, arguments, error);
   masked_page(NULL, &answer->body);
   json_decref(rows);
+  return status;
+}
+
+/* Lists the runs. The newest searches come first, unless the runs are filtered, sorted or paged. */
+static int answer_home(struct site *site, const json_t *arguments, struct site_answer *answer,
+                       struct error *error) {
+  if (json_object_size(arguments) > 0)
+    return answer_list(site, &lists[ROW_RUN], false, arguments, answer, error);
+  json_t *runs = catalogue_rows(site->catalogue, ROW_RUN),
+         *searches = catalogue_rows(site->catalogue, ROW_SEARCH);
+  const int status = list_page(&answer->body, &lists[ROW_RUN], runs, searches, arguments, error);
+  masked_page(NULL, &answer->body);
+  json_decref(searches);
+  json_decref(runs);
   return status;
 }
 
@@ -139,13 +154,17 @@ static int answer_pack(struct site *site, const struct place *run, struct site_a
   return answer->download ? 0 : error->code;
 }
 
+static void answer_run(struct site *site, const struct place *run, const json_t *row,
+                       struct site_answer *answer) {
+  json_t *searches = catalogue_rows(site->catalogue, ROW_SEARCH);
+  run_page(&answer->body, run, row, searches);
+  json_decref(searches);
+}
+
 static int answer_directory(struct site *site, const struct site_request *request, const struct place *place,
                             struct site_answer *answer, struct error *error) {
-  static void (*const pages[])(struct bytes *, const struct place *,
-                               const json_t *) = {[ROW_RUN] = run_page,
-                                                  [ROW_NIGHTLY] = nightly_page,
-                                                  [ROW_COMPARISON] = comparison_page,
-                                                  [ROW_SEED] = seed_page};
+  static void (*const pages[])(struct bytes *, const struct place *, const json_t *) = {
+      [ROW_NIGHTLY] = nightly_page, [ROW_COMPARISON] = comparison_page, [ROW_SEED] = seed_page};
   if (json_object_get(request->arguments, "pack"))
     return answer_pack(site, place, answer, error);
   bool changing;
@@ -155,6 +174,8 @@ static int answer_directory(struct site *site, const struct site_request *reques
     redirect(answer, document_string(row, "url", "/"));
   else if (kind == ROW_NONE)
     directory_page(&answer->body, place);
+  else if (kind == ROW_RUN)
+    answer_run(site, place, row, answer);
   else
     pages[kind](&answer->body, place, row);
   masked_page(place, &answer->body);
@@ -256,6 +277,29 @@ static bool redirect_latest(const struct site_request *request, const struct pla
   return true;
 }
 
+/* Serves NAME.html if NAME.json is the summary of a search. The page is made from the summary, so it is
+ * current, and exists for the searches of older releases too. */
+static bool answer_search(struct site *site, const struct site_request *request, const struct place *root,
+                          const char *relative, struct site_answer *answer) {
+  char path[PATH_MAX];
+  struct place summary;
+  if (fnmatch("*.html", relative, 0) != 0)
+    return false;
+  snprintf(path, sizeof path, "%.*s.json", (int)(strlen(relative) - strlen(".html")), relative);
+  if (!searches_is_summary_name(basename(path)) || place_below(root, path, &summary) != 0)
+    return false;
+  const bool is_search = S_ISREG(summary.info.st_mode) && summary.run_size == 0,
+             is_file = json_object_get(request->arguments, "download") != NULL;
+  if (is_search) {
+    search_page(&answer->body, &summary, site->catalogue, is_file);
+    masked_page(NULL, &answer->body);
+  }
+  if (is_search && is_file)
+    attach(answer, basename(relative));
+  place_close(&summary);
+  return is_search;
+}
+
 static int answer_place(struct site *site, const struct site_request *request, const struct root *of,
                         const char *relative, struct site_answer *answer, struct error *error) {
   struct place root, place;
@@ -265,6 +309,8 @@ static int answer_place(struct site *site, const struct site_request *request, c
   const char *name = strrchr(request->path, '/') + 1;
   if (!*relative) {
     status = answer_directory(site, request, &root, answer, error);
+  } else if (answer_search(site, request, &root, relative, answer)) {
+    status = 0;
   } else if ((status = open_either(&root, relative, &place)) != 0) {
     status = status == ERR_NOT_FOUND && redirect_latest(request, &root, relative, answer)
                  ? 0
@@ -295,9 +341,12 @@ static int route(struct site *site, const struct site_request *request, struct s
     const char *path, *type;
     const unsigned char *text;
   } assets[] = {{"/page.css", "text/css; charset=utf-8", report_page_css},
+                {"/search.css", "text/css; charset=utf-8", report_search_css},
                 {"/serve.css", "text/css; charset=utf-8", serve_serve_css},
                 {"/serve.js", "text/javascript; charset=utf-8", serve_serve_js}};
-  const char *path = strcmp(request->path, "/") == 0 ? "/runs" : request->path;
+  const char *path = request->path;
+  if (strcmp(path, "/") == 0)
+    return answer_home(site, request->arguments, answer, error);
   for (size_t i = 0; i < ARRAY_SIZE(assets); i++)
     if (strcmp(path, assets[i].path) == 0) {
       answer->type = assets[i].type;

@@ -1,0 +1,127 @@
+/* findings.c: the findings of a search, each with its faults, its report and its commands. */
+#include <stdlib.h>
+
+#include "harness/report/repeat.h"
+#include "harness/report/rounds.h"
+#include "harness/report/search/internal.h"
+
+#define MESSAGES_SHOWN_MAX 50
+
+static void append_facts(struct bytes *page, const json_t *finding) {
+  char text[COUNT_TEXT_SIZE], *faults = search_faults_text(finding), *shrunk = search_shrunk_text(finding);
+  html_raw(page, "<dl class=\"facts\">");
+  element_fact(page, "runs with it", element_figure(finding, "count", text));
+  element_fact(page, "found after", element_figure(finding, "found_after_seconds", text));
+  element_fact(page, "found by", document_boolean(finding, "earlier", false) ? "an earlier search" : nullptr);
+  if (!document_boolean(finding, "known", false))
+    element_fact(page, "shard", element_figure(finding, "shard", text));
+  element_fact(page, "under", faults);
+  element_fact(page, "shrunk", shrunk);
+  html_raw(page, "</dl>\n");
+  free(shrunk);
+  free(faults);
+}
+
+static void append_lines(struct bytes *page, const json_t *lines) {
+  if (json_array_size(lines) == 0)
+    return;
+  html_raw(page, "<ul>");
+  for (size_t i = 0; i < json_array_size(lines); i++)
+    html_element(page, "li", nullptr, json_string_value(json_array_get(lines, i)) ?: "");
+  html_raw(page, "</ul>\n");
+}
+
+/* Without its run, only the lines of the summary describe the rounds. */
+static void append_faults(struct bytes *page, const json_t *finding, const char *run) {
+  const char *path = document_string(json_object_get(finding, "shrunk"), "schedule", nullptr);
+  json_t *schedule = run && path ? document_read_in(run, basename(path), nullptr) : nullptr;
+  if (!schedule)
+    append_lines(page, json_object_get(finding, "rounds"));
+  else if (!rounds_append_drawing(page, schedule, ""))
+    repeat_append_faults(page, schedule);
+  json_decref(schedule);
+}
+
+static void append_messages(struct bytes *page, json_t *messages) {
+  const size_t count = json_object_size(messages);
+  const char *message;
+  json_t *sentence;
+  size_t shown_count = 0;
+  if (count == 0)
+    return;
+  html_format(page, "<details><summary>It absorbed %s</summary><ul>",
+              quantity_of((int64_t)count, "message").text);
+  json_object_foreach(messages, message, sentence) {
+    if (shown_count++ < MESSAGES_SHOWN_MAX)
+      html_element(page, "li", nullptr, json_string_value(sentence) ?: message);
+  }
+  if (count > MESSAGES_SHOWN_MAX)
+    html_format(page, "<li>… and %zu more, which the summary lists</li>", count - MESSAGES_SHOWN_MAX);
+  html_raw(page, "</ul></details>\n");
+}
+
+static void append_commands(struct bytes *page, const json_t *finding) {
+  const json_t *replay = json_object_get(finding, "replay"), *again = json_object_get(finding, "command");
+  element_command(page, "To repeat the bug:", json_string_value(replay));
+  if (!again && !json_object_get(finding, "mark"))
+    return;
+  html_raw(page, "<details><summary>More commands</summary>\n");
+  if (!json_equal(again, replay))
+    element_command(page, "To draw the faults again from the seed:", json_string_value(again));
+  element_command(page, "To mark the finding as known:", document_string(finding, "mark", nullptr));
+  html_raw(page, "</details>\n");
+}
+
+static void append_finding(struct bytes *page, const struct search_view *view,
+                           const struct search_occurrences *occurrences, const json_t *finding,
+                           size_t number) {
+  const bool is_known = document_boolean(finding, "known", false);
+  char *run = links_find_run(view, finding);
+  html_format(page, "<article id=\"" FINDING_ANCHOR "%zu\" class=\"finding%s\"><header><h3>", number,
+              is_known ? "" : " new");
+  element_state(page, is_known ? "known" : "new");
+  html_raw(page, " ");
+  html_text(page, document_string(finding, "title", "?"));
+  html_raw(page, "</h3><nav class=\"actions\">");
+  links_append(page, view, run);
+  html_raw(page, "</nav></header>\n");
+  html_element(page, "p", "class=\"sentence\"", document_string(finding, "sentence", ""));
+  if (*document_string(finding, "note", ""))
+    html_element(page, "p", "class=\"summary\"", document_string(finding, "note", ""));
+  search_append_recurrence(page, view, occurrences, number);
+  append_facts(page, finding);
+  append_faults(page, finding, run);
+  append_messages(page, json_object_get(finding, "messages"));
+  if (!run && *document_string(finding, "run", "")) {
+    html_raw(page, "<p class=\"dim\">Its run was pruned, or is stored elsewhere: ");
+    html_text(page, document_string(finding, "run", ""));
+    html_raw(page, "</p>\n");
+  }
+  append_commands(page, finding);
+  html_raw(page, "</article>\n");
+  free(run);
+}
+
+/* The summary has the new findings first. */
+void search_append_findings(struct bytes *page, const struct search_view *view,
+                            const struct search_occurrences *occurrences) {
+  json_t *absent = json_array(), *finding;
+  const char *heading = "<h2 id=\"findings-of-search\">Findings</h2>\n";
+  size_t i;
+  json_array_foreach(json_object_get(view->summary, "findings"), i, finding) {
+    if (document_boolean(finding, "known", false) && document_integer(finding, "count", 0) == 0) {
+      json_array_append(absent, json_object_get(finding, "title"));
+      continue;
+    }
+    html_raw(page, heading);
+    heading = "";
+    append_finding(page, view, occurrences, finding, i + 1);
+  }
+  if (json_array_size(absent) > 0) {
+    html_format(page, "%s<details id=\"absent\"><summary>%s did not recur</summary>", heading,
+                quantity_of((int64_t)json_array_size(absent), "known finding").text);
+    append_lines(page, absent);
+    html_raw(page, "</details>\n");
+  }
+  json_decref(absent);
+}

@@ -1,0 +1,247 @@
+/* occurrences.c: follows each finding through the searches of one system.
+ *
+ * Within a search, a finding covers every violation of its class under more kinds of faults. Across searches
+ * that would date a new bug back to an old and fixed one that needed fewer. So a finding that was shrunk
+ * joins only its equal, or a known finding that covers it. One that was not shrunk may list faults that it
+ * does not need, and joins any finding that covers it. */
+#include <stdlib.h>
+
+#include "harness/judge/places/places.h"
+#include "harness/judge/verdict/judgement.h"
+#include "harness/report/search/internal.h"
+#include "harness/store/logs/message.h"
+
+/* A finding in one search */
+struct sighting {
+  const json_t *finding;
+  size_t search, number;
+  const char *class;
+  bool is_known;
+  size_t kinds;
+  const struct sighting *leader;
+};
+
+/* ---- The searches ---- */
+
+static int by_time(const void *a, const void *b) {
+  const json_t *one = *(json_t *const *)a, *other = *(json_t *const *)b;
+  return strcmp(document_string(one, "time", ""), document_string(other, "time", ""))
+             ?: strverscmp(document_string(one, "path", ""), document_string(other, "path", ""));
+}
+
+static bool is_joined(const json_t *rows, const json_t *shard) {
+  for (size_t i = 0; json_object_get(shard, "shard") && i < json_array_size(rows); i++) {
+    const json_t *joined = json_object_get(json_array_get(rows, i), "joined");
+    for (size_t k = 0; k < json_array_size(joined); k++)
+      if (searches_are_same(json_array_get(joined, k), shard))
+        return true;
+  }
+  return false;
+}
+
+/* A merge replaces its shards, whose findings would otherwise count twice. */
+static json_t *searches_of(const json_t *rows, const char *system) {
+  json_t **chosen = (json_t **)xcalloc(json_array_size(rows) + 1, sizeof *chosen), *searches = json_array(),
+         *row;
+  size_t count = 0, i;
+  json_array_foreach(rows, i, row) {
+    if (document_is(row, "system", system) && json_object_get(row, "findings") && !is_joined(rows, row))
+      chosen[count++] = row;
+  }
+  qsort((void *)chosen, count, sizeof *chosen, by_time);
+  for (i = 0; i < count; i++)
+    json_array_append(searches, chosen[i]);
+  free((void *)chosen);
+  return searches;
+}
+
+/* ---- Grouping ---- */
+
+static bool has_kinds_of(const struct sighting *sighting, const struct sighting *leader) {
+  const json_t *own = json_object_get(sighting->finding, "faults"), *kind;
+  size_t i;
+  json_array_foreach(json_object_get(leader->finding, "faults"), i, kind) {
+    if (!document_lists(own, json_string_value(kind) ?: ""))
+      return false;
+  }
+  return true;
+}
+
+static bool has_place_of(const struct sighting *sighting, const struct sighting *leader) {
+  const char *failure = document_string(leader->finding, "failure", nullptr);
+  const bool has_place = json_object_get(sighting->finding, "place") != nullptr;
+  if (failure && !document_is(sighting->finding, "failure", failure))
+    return false;
+  if (!json_object_get(leader->finding, "place"))
+    return !has_place || leader->is_known;
+  return has_place && crashes_are_neighbours(leader->finding, sighting->finding);
+}
+
+static bool joins(const struct sighting *sighting, const struct sighting *leader) {
+  const char *message = class_message(sighting->class), *pattern = class_message(leader->class);
+  const bool is_same_class = strcmp(sighting->class, leader->class) == 0;
+  /* Its message identifies a log error under any fault. */
+  if (message && pattern)
+    return is_same_class ||
+           (leader->is_known && !sighting->is_known && log_message_matches(pattern, message));
+  if (!is_same_class || !has_kinds_of(sighting, leader) || !has_place_of(sighting, leader))
+    return false;
+  if (sighting->kinds == leader->kinds)
+    return true;
+  return !sighting->is_known && (leader->is_known || !document_boolean(sighting->finding, "shrunk", false));
+}
+
+/* Known findings lead, and then those with the fewest kinds. */
+static int by_precedence(const void *a, const void *b) {
+  const struct sighting *one = *(struct sighting *const *)a, *other = *(struct sighting *const *)b;
+  return COMPARE(other->is_known, one->is_known) ?: COMPARE(one->kinds, other->kinds) ?: COMPARE(one, other);
+}
+
+static void choose_leaders(struct sighting *sightings, size_t count) {
+  struct sighting **order = (struct sighting **)xcalloc(count + 1, sizeof *order);
+  /* To avoid comparing all pairs: the indexes of the known leaders, and those of the others by class */
+  json_t *known = json_array(), *by_class = json_object();
+  for (size_t i = 0; i < count; i++)
+    order[i] = &sightings[i];
+  qsort((void *)order, count, sizeof *order, by_precedence);
+  for (size_t i = 0; i < count; i++) {
+    struct sighting *sighting = order[i];
+    if (!json_object_get(by_class, sighting->class))
+      json_object_set_new(by_class, sighting->class, json_array());
+    json_t *const lists[] = {known, json_object_get(by_class, sighting->class)};
+    for (size_t list = 0; list < ARRAY_SIZE(lists) && !sighting->leader; list++)
+      /* The last one that fits has the most kinds in common with it. */
+      for (size_t k = json_array_size(lists[list]); k-- > 0 && !sighting->leader;) {
+        const struct sighting *leader = &sightings[json_integer_value(json_array_get(lists[list], k))];
+        sighting->leader = joins(sighting, leader) ? leader : nullptr;
+      }
+    if (!sighting->leader) {
+      sighting->leader = sighting;
+      json_array_append_new(lists[sighting->is_known ? 0 : 1], json_integer(sighting - sightings));
+    }
+  }
+  json_decref(by_class);
+  json_decref(known);
+  free((void *)order);
+}
+
+static size_t list_sightings(const json_t *searches, struct sighting **sightings) {
+  size_t count = 0, capacity = 0, search, i;
+  const json_t *row, *finding;
+  json_array_foreach(searches, search, row) {
+    json_array_foreach(json_object_get(row, "findings"), i, finding) {
+      ARRAY_MAKE_ROOM(*sightings, count, capacity);
+      (*sightings)[count++] = (struct sighting){.finding = finding,
+                                                .search = search,
+                                                .number = i + 1,
+                                                .class = document_string(finding, "class", ""),
+                                                .is_known = document_boolean(finding, "known", false),
+                                                .kinds = json_array_size(json_object_get(finding, "faults"))};
+    }
+  }
+  return count;
+}
+
+/* ---- Rows ---- */
+
+/* A summary also lists the known findings that did not recur, and those that --continue has carried over. */
+static bool has_occurred(const struct sighting *sighting) {
+  return document_integer(sighting->finding, "count", 0) > 0 &&
+         !document_boolean(sighting->finding, "earlier", false);
+}
+
+/* Sightings must come in the order of their searches. */
+static void add_sighting(json_t *row, const struct sighting *sighting, const json_t *search) {
+  json_t *occurrences = json_object_get(row, "occurrences");
+  json_object_set_new(row, "state", json_string(sighting->is_known ? "known" : "new"));
+  if (!has_occurred(sighting))
+    return;
+  const json_t *last = json_array_get(occurrences, json_array_size(occurrences) - 1);
+  if (document_integer(last, "search", -1) != (int64_t)sighting->search)
+    document_set(row, "searches", document_integer(row, "searches", 0) + 1);
+  json_array_append_new(occurrences,
+                        json_pack("{s:I, s:I, s:O?, s:b, s:O?}", "search", (json_int_t)sighting->search,
+                                  "number", (json_int_t)sighting->number, "count",
+                                  json_object_get(sighting->finding, "count"), "known", sighting->is_known,
+                                  "title", json_object_get(sighting->finding, "title")));
+  if (!last) {
+    json_object_set(row, "first_time", json_object_get(search, "time"));
+    json_object_set(row, "first_version", json_object_get(search, "version"));
+  }
+}
+
+static void add_last_occurrence(json_t *row, const json_t *searches) {
+  const json_t *occurrences = json_object_get(row, "occurrences"),
+               *last = json_array_get(occurrences, json_array_size(occurrences) - 1);
+  const size_t at = (size_t)document_integer(last, "search", 0);
+  const json_t *search = json_array_get(searches, at);
+  int64_t since = 0;
+  assert(last && search);
+  /* A search says nothing about the absence of a finding while it is running, or if it had no run. */
+  for (size_t i = at + 1; i < json_array_size(searches); i++)
+    since += !document_is(json_array_get(searches, i), "state", "running") &&
+             document_integer(json_array_get(searches, i), "runs", 0) > 0;
+  document_set(row, "searches_since", since);
+  json_object_set(row, "time", json_object_get(search, "time"));
+  json_object_set(row, "version", json_object_get(search, "version"));
+  if (json_object_get(search, "url"))
+    json_object_set_new(row, "url",
+                        json_sprintf("%s#" FINDING_ANCHOR "%lld", document_string(search, "url", ""),
+                                     (long long)document_integer(last, "number", 0)));
+}
+
+struct search_occurrences occurrences_of(const json_t *rows, const char *system) {
+  struct search_occurrences occurrences = {.searches = searches_of(rows, system), .findings = json_array()};
+  struct sighting *sightings = nullptr;
+  const size_t count = list_sightings(occurrences.searches, &sightings);
+  json_t **groups = (json_t **)xcalloc(count + 1, sizeof *groups); /* By the index of the leader */
+  choose_leaders(sightings, count);
+  for (size_t i = 0; i < count; i++) {
+    const struct sighting *leader = sightings[i].leader;
+    json_t **group = &groups[leader - sightings];
+    if (!*group)
+      *group = json_pack("{s:s, s:s, s:[]}", "system", system, "title",
+                         document_string(leader->finding, "title", "?"), "occurrences");
+    add_sighting(*group, &sightings[i], json_array_get(occurrences.searches, sightings[i].search));
+  }
+  for (size_t search = json_array_size(occurrences.searches), end = count; search-- > 0;) {
+    size_t begin = end;
+    while (begin > 0 && sightings[begin - 1].search == search)
+      begin--;
+    for (size_t i = begin; i < end; i++) {
+      json_t *group = groups[sightings[i].leader - sightings];
+      if (!has_occurred(&sightings[i]) || json_object_get(group, "searches_since"))
+        continue;
+      add_last_occurrence(group, occurrences.searches);
+      json_array_append(occurrences.findings, group);
+    }
+    end = begin;
+  }
+  for (size_t i = 0; i < count; i++)
+    json_decref(groups[i]);
+  free((void *)groups);
+  free(sightings);
+  return occurrences;
+}
+
+void occurrences_free(struct search_occurrences *occurrences) {
+  json_decref(occurrences->searches);
+  json_decref(occurrences->findings);
+}
+
+json_t *searches_finding_rows(const json_t *rows) {
+  json_t *all = json_array(), *systems = json_object(), *row;
+  size_t i;
+  json_array_foreach(rows, i, row) {
+    const char *system = document_string(row, "system", "");
+    if (json_object_get(systems, system))
+      continue;
+    json_object_set_new(systems, system, json_true());
+    struct search_occurrences occurrences = occurrences_of(rows, system);
+    json_array_extend(all, occurrences.findings);
+    occurrences_free(&occurrences);
+  }
+  json_array_foreach(all, i, row) json_object_del(row, "occurrences");
+  json_decref(systems);
+  return all;
+}
