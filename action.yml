@@ -13,7 +13,7 @@ inputs:
     description: A seed or a range of seeds. Each seed is one run. The default is `1..3`, or random seeds with `for`.
     default: ""
   shard:
-    description: This job's part of the search, such as `2/4`. Its results are then always uploaded.
+    description: This job's part of the search, such as `2/4`.
     default: ""
   merge:
     description: The downloaded artifacts of all shards, one path or glob pattern per line. The job gives their common verdict.
@@ -36,7 +36,7 @@ inputs:
       (only on GitHub-hosted runners).
     default: auto
   artifact-name:
-    description: The name of the artifact that is uploaded after a failure, or for a shard. The default is unique.
+    description: The name of the artifact that is uploaded after a search or a failure. The default is unique.
     default: ""
   with-cores:
     description: Whether the artifact includes core dumps, `true` or `false`. They hold the job's environment, with its secrets.
@@ -146,8 +146,8 @@ runs:
         name: ${{ inputs.artifact-name || steps.test.outputs.artifact-name }}
         path: ${{ steps.test.outputs.results }}
 
-    - name: Upload a shard that has passed
-      if: always() && inputs.shard != '' && steps.finish.outputs.verdict == 'valid'
+    - name: Upload a search that has passed
+      if: always() && steps.finish.outputs.page != '' && steps.finish.outputs.verdict == 'valid'
       uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact-name || steps.test.outputs.artifact-name }}

@@ -14,6 +14,7 @@ import traceback
 from dataclasses import asdict
 from pathlib import Path
 
+from action_run.page import PAGE, copy_shard_reports, write_page
 from action_run.results import Request, Row, history_row, reconcile_junit, run_rows
 from action_run.search import read_search, search_rows
 from action_run.summary import Outcome, summary
@@ -96,13 +97,18 @@ def report(work: Path, status: int, ending: str) -> Outcome:
     is_merge = outcome.search and not request.makes_runs  # The shards have uploaded their runs.
     kept = [row for row in outcome.failed if row.path and not is_merge]
     if request.makes_runs:
-        lost = pack_runs(request.assay, kept, results, request.with_cores)
+        lost = pack_runs(request.assay, kept, results, request.with_cores, outcome.search is not None)
     else:
         lost = copy_histories(request.assay, kept, results)
     for warning in (*outcome.warnings, *lost):
         annotate("warning", warning)
+    if outcome.search:  # The page links only to the reports that are in the artifact by now.
+        copy_shard_reports(outcome.search, results)
+        for warning in write_page(request.assay, results):
+            annotate("warning", warning)
     seeds = " ".join(dict.fromkeys(row.name for row in outcome.failed if request.makes_runs and row.name.isdigit()))
     values = {"verdict": outcome.verdict, "exit-code": outcome.exit_code, "failed-seeds": seeds}
+    values["page"] = str(results / PAGE) if (results / PAGE).exists() else ""
     outputs = [f"{name}<<end\n{value}\nend" for name, value in values.items()]
     files.write_lines(Path(os.environ["GITHUB_STEP_SUMMARY"]), lines, "a")
     files.write_lines(Path(os.environ["GITHUB_OUTPUT"]), outputs, "a")

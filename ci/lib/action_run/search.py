@@ -8,6 +8,7 @@ from nightly_run.escape import markdown, one_line
 from nightly_run.files import Record, read_document, scan_records
 from nightly_run.records import run_account, run_warnings
 
+from .page import PAGE
 from .results import Row
 
 MESSAGES_MAX = 50
@@ -32,6 +33,22 @@ def search_rows(search: Record, output: Path) -> list[Row]:
     return rows
 
 
+def overview_lines(search: Record) -> Iterator[str]:
+    """Summarises the gaps and the coverage of the search's page in Markdown."""
+    faults = [fault["count"] > 0 for fault in search["faults"] if fault["count"] > 0 or "unavailable" not in fault]
+    situations = [bool(situation.get("reached")) for situation in search.get("situations", [])]
+    rounds, points = search.get("rounds") or {}, search.get("crash_points") or {}
+    shares = (
+        ("Faults that took effect", sum(faults), len(faults)),
+        ("Situations reached", sum(situations), len(situations)),
+        ("Pairs covered by rounds", rounds.get("pairs", 0), rounds.get("pairs_possible", 0)),
+        ("Places crashed at", points.get("covered", 0), points.get("seen", 0)),
+    )
+    yield from ("", f"`{PAGE}` in the artifact shows the findings, the gaps and the coverage.", "")
+    yield from (f"- {title}: {part} of {whole}" for title, part, whole in shares if whole)
+    yield from (f"- Not shown: {markdown(one_line(gap))}" for gap in search.get("gaps", [])[:MESSAGES_MAX])
+
+
 def search_lines(findings: list[Record]) -> Iterator[str]:
     """Describes the findings in Markdown."""
     for finding in findings:
@@ -43,6 +60,10 @@ def search_lines(findings: list[Record]) -> Iterator[str]:
             if len(messages) > MESSAGES_MAX:
                 yield f"    and {len(messages) - MESSAGES_MAX} more, which search.json lists"
         if not finding["known"]:
+            if faults := finding.get("injected"):
+                label = "Shrunk to" if (finding.get("shrunk") or {}).get("found") else "Under"
+                names = ", ".join(f"{count} × {name}" for name, count in faults.items())
+                yield from ("", f"{label}: {markdown(one_line(names))}.")
             version = 2 if finding["class"].startswith("log error") else 1
             mark = json.dumps({"finding": version, "class": finding["class"], "faults": finding["faults"]})
             yield from ("", "To run it again:", "", f"    {one_line(finding['command'])}")

@@ -7,7 +7,7 @@ from nightly_run.escape import markdown, markdown_code, one_line, shell_word
 from nightly_run.files import Record
 
 from .results import Request, Row
-from .search import search_lines
+from .search import overview_lines, search_lines
 
 # GitHub drops a summary of more than 1 MiB.
 ROWS_MAX = 100
@@ -61,6 +61,7 @@ def summary(outcome: Outcome, log: list[str], request: Request) -> Iterator[str]
         yield from ("", "The log ends with:", "")
         yield from (f"    {one_line(line[:TEXT_MAX])}" for line in log[-5:])
     if outcome.search:
+        yield from overview_lines(outcome.search)
         yield from search_lines(outcome.search["findings"][:ROWS_MAX])
     elif request.makes_runs and outcome.failed:
         system = ["--system", request.system] if request.system else []

@@ -10,18 +10,22 @@ from pathlib import Path
 
 from nightly_run.files import replace_file
 
+from .page import unpack_report
 from .results import Row
 
 
-def pack_runs(assay: str, rows: list[Row], results: Path, with_cores: bool) -> Iterator[str]:
+def pack_runs(assay: str, rows: list[Row], results: Path, with_cores: bool, is_search: bool) -> Iterator[str]:
     """Yields a warning for each run that could not be packed. The findings of a search can share a run or a seed."""
     seeds: Counter[str] = Counter()
     for row in {row.path: row for row in rows}.values():
         seeds[row.name] += 1
         name = row.name if seeds[row.name] == 1 else f"{row.name}-{seeds[row.name]}"
-        flags = ["--force", "--output", str(results / f"seed-{name}.tar.gz"), *(["--with-cores"] if with_cores else [])]
+        pack = results / f"seed-{name}.tar.gz"
+        flags = ["--force", "--output", str(pack), *(["--with-cores"] if with_cores else [])]
         with contextlib.suppress(OSError, subprocess.CalledProcessError), open(results / "assay.log", "ab") as log:
             subprocess.run([assay, "pack", row.path, *flags], stdout=subprocess.DEVNULL, stderr=log, check=True)
+            if is_search:
+                unpack_report(pack, row.path, results)
             continue
         yield f"the run of seed {row.name} could not be packed: see assay.log"
 

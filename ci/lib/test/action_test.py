@@ -173,11 +173,17 @@ class ActionTest(unittest.TestCase):
     def assert_result(self, job: Job, status: int, verdict: str) -> None:
         self.assertEqual((job.status, job.outputs["exit-code"], job.outputs["verdict"]), (status, str(status), verdict), job.log)
         self.assertIn(f"## Assay: {verdict}\n", job.summary)
-        self.assertEqual(len(job.artifacts), int(status != 0))
+        self.assertEqual(len(job.artifacts), int(status != 0 or "`search.html`" in job.summary))
         self.assertEqual(job.summary.count(f"Exit code: {status}."), 1)
         types = {element.get("type") for element in ElementTree.parse(job.outputs["junit"]).findall(".//*[@type]")}
         in_junit = "invalid" if "invalid" in types else "error" if "failed" in types else "inconclusive" if types else "valid"
         self.assertEqual(in_junit, verdict)
+
+    def assert_page_links_to_a_report(self, job):
+        results = Path(job.outputs["results"])
+        [link] = re.findall(r'href="([^"]*report.html)"', (results / "search.html").read_text())
+        self.assertIn("Lost data", (results / link).read_text())
+        self.assertTrue((results / link).resolve().is_relative_to(results.resolve()), link)
 
     def count_in_junit(self, job: Job, element: str) -> int:
         return len(ElementTree.parse(job.outputs["junit"]).findall(f".//{element}"))
@@ -218,10 +224,12 @@ class ActionTest(unittest.TestCase):
         job = self.use(inputs)
         self.assert_result(job, 1, "invalid")
         self.assertLess({"search.json", f"seed-{job.outputs['failed-seeds']}.tar.gz"}, set(job.artifacts["mine"]))
+        self.assert_page_links_to_a_report(job)
         (self.workspace / "toy/known").mkdir()
         (self.workspace / "toy/known/loss.json").write_text(job.summary.splitlines()[-1])
         job = self.use(inputs)
         self.assert_result(job, 0, "valid")
+        self.assertIn("search.html", job.artifacts["mine"])
         self.assertRegex(job.summary, "### Known: lost data.*\n\nRuns with this finding: 1")
 
     def test_shards_are_merged(self):
@@ -242,6 +250,7 @@ class ActionTest(unittest.TestCase):
         job = self.use({"merge": "shards/*"})
         self.assert_result(job, 1, "invalid")
         self.assertIn("### New: lost data", job.summary)
+        self.assert_page_links_to_a_report(job)
 
     def test_directory_needs_no_system(self):
         job = self.use({"for": "1s", "arguments": "--dir=. --time 1s --final 0s --floor 100000000"})
