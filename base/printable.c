@@ -174,6 +174,29 @@ size_t shown_copy(char *out, size_t room, const char *text, bool lines) {
 
 #define INDENTED_LINE_SIZE 2000
 
+size_t text_colour_size(struct text text) {
+  if (text.size < 3 || text.data[0] != '\033' || text.data[1] != '[')
+    return 0;
+  size_t end = 2;
+  while (end < text.size && text.data[end] >= '0' && text.data[end] <= ';') /* Digits, ':' and ';' */
+    end++;
+  /* Programs such as grep and gcc follow each colour with a K, which erases the rest of the line. */
+  return end < text.size && (text.data[end] == 'm' || text.data[end] == 'K') ? end + 1 : 0;
+}
+
+void text_remove_colours(char *text) {
+  char *to = strchr(text, '\033');
+  if (!to)
+    return;
+  for (const char *at = to, *end = at + strlen(at); at < end;) {
+    const size_t colour = text_colour_size(text_make(at, (size_t)(end - at)));
+    if (colour == 0)
+      *to++ = *at;
+    at += colour ?: 1;
+  }
+  *to = '\0';
+}
+
 struct text text_last_lines(struct text text, size_t lines) {
   while (text.size > 0 && text.data[text.size - 1] == '\n')
     text.size--;

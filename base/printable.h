@@ -53,6 +53,12 @@ void text_format(char *out, size_t size, const char *format, ...) __attribute__(
 void text_vformat(char *out, size_t size, const char *format, va_list arguments)
     __attribute__((format(printf, 3, 0)));
 
+/* Returns the size of the escape sequence that sets a colour at the start of the text, or 0. */
+size_t text_colour_size(struct text text);
+/* Removes those sequences in place. A terminal does not show them, so text that was copied from one lacks
+ * them. */
+void text_remove_colours(char *text);
+
 /* Returns the last lines of a text, without the line breaks at its end. */
 struct text text_last_lines(struct text text, size_t lines);
 /* Appends each line after `indent`, escaped, and cut if it is very long. */

@@ -59,7 +59,7 @@ harness_sources(judge/verdict assertions.c client_exits.c disk_limits.c crashes.
 harness_sources(report elements.c findings.c history_page.c page.c repeat.c report.c rounds.c summary.c)
 harness_sources(report/search coverage.c findings.c gaps.c history.c links.c occurrences.c page.c row.c words.c)
 harness_sources(report/logs events.c merged.c moments.c section.c selection.c)
-harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c)
+harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c split.c)
 harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)
 harness_sources(report/serve catalogue.c download.c http_library.c layout.c lines_page.c list_page.c masked.c other_pages.c
   progress.c query.c rows.c run_page.c search_page.c serve.c site.c)

@@ -1,5 +1,5 @@
 add_library(assay-histories STATIC
-  names.c history.c texts.c share.c jscan.c transaction.c read.c read_budget.c write.c export.c merge.c print.c recorded.c canonical.c declaration.c history_flags.c
+  names.c history.c texts.c share.c jscan.c transaction.c read.c read_budget.c write.c export.c merge.c omissions.c print.c recorded.c canonical.c declaration.c history_flags.c
   packed/packed_file.c packed/seek_table.c packed/compress.c
   lines/decode.c lines/batch.c lines/processes.c lines/lines.c lines/quick.c lines/matching.c lines/parser.c lines/parser_defect.c
   lines/header.c lines/feed.c lines/line_time.c lines/parts.c lines/encode.c lines/output.c

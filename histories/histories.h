@@ -371,6 +371,12 @@ bool operation_observes_state(const struct operation *operation);
 /* Formats an operation as one line, such as "stat /a/b -> ok file, creator 17, version 3". The text in `out`
  * is NUL-terminated and truncated to fit. */
 void operation_print(const struct operation *operation, char *out, size_t size);
+/* Does so for an operation of a counterexample, and marks the elements that its result has only in `whole`.
+ * That may be NULL. */
+void operation_print_part(const struct operation *operation, const struct history *whole, char *out,
+                          size_t size);
+/* Returns the operation of the history from which one of a counterexample was copied, or NULL. */
+const struct operation *history_original_of(const struct history *history, const struct operation *operation);
 void result_print(const struct operation *operation, char *out,
                   size_t size); /* Formats only the result, which operation_print() puts after the arrow */
 struct operation_label {

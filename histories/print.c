@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "histories/lines/encode.h"
+#include "histories/omissions.h"
 #include "histories/transaction.h"
 
 void text_print(struct bytes *out, struct text text) {
@@ -29,6 +30,16 @@ static void print_json(struct bytes *out, const char *before, struct text value)
     return;
   bytes_append(out, before, strlen(before));
   bytes_append_shown(out, value.data, value.size);
+}
+
+/* Returns false, and prints nothing, unless `value` is all or a part of `whole`. */
+static bool print_part(struct bytes *out, const char *before, struct text value, struct text whole) {
+  struct bytes marked = {0};
+  const bool is_part = omissions_mark(&marked, value, whole);
+  if (is_part)
+    print_json(out, before, text_of_bytes(&marked));
+  bytes_free(&marked);
+  return is_part;
 }
 
 static void print_arguments(struct bytes *out, const struct arguments *arguments) {
@@ -193,18 +204,21 @@ void answer_print(enum operation_kind kind, const struct answer *answer, char *o
 }
 
 /* Appends a call's result, such as: ok 5, ok null, fail "mismatch". */
-static void print_call_result(struct bytes *out, const struct operation *call) {
+/* `original` is the call in the whole history, or NULL. */
+static void print_call_result(struct bytes *out, const struct operation *call,
+                              const struct operation *original) {
   static const char *const outcomes[] = {
       [OUTCOME_OK] = "ok", [OUTCOME_FAIL] = "fail", [OUTCOME_INFO] = "unknown"};
   bytes_append_format(out, "%s", outcomes[call->outcome]);
-  print_json(out, " ", operation_output(call));
+  if (!original || !print_part(out, " ", operation_output(call), operation_output(original)))
+    print_json(out, " ", operation_output(call));
   if (call->outcome == OUTCOME_OK && !operation_output(call).data && call_answers(call->arguments))
     bytes_append_format(out, " null");
 }
 
 static void print_result(struct bytes *out, const struct operation *operation) {
   if (operation->arguments->kind == OPERATION_CALL) {
-    print_call_result(out, operation);
+    print_call_result(out, operation, NULL);
     return;
   }
   if (operation->outcome == OUTCOME_FAIL)
@@ -223,13 +237,29 @@ void result_print(const struct operation *operation, char *out, size_t size) {
   copy_out(&text, out, size);
 }
 
+/* Prints what a step has read. `*next` is the first step of `whole` that it can be a part of. */
+static void print_read(struct bytes *out, const struct transaction_step *step,
+                       const struct transaction *whole, size_t *next) {
+  while (step->value.data && *next < whole->count) {
+    const struct transaction_step *original = &whole->steps[(*next)++];
+    if (!original->is_write && text_equal(original->key, step->key) &&
+        print_part(out, " = ", step->value, original->value))
+      return;
+  }
+  print_json(out, " = ", step->value.data ? step->value : text_of("null"));
+}
+
 /* Appends a transaction, such as: read 7 = [1,2]; append 3 to 7 -> ok. Returns false for any other operation.
  */
-static bool print_transaction(struct bytes *out, const struct operation *operation) {
-  struct transaction transaction = {0};
+static bool print_transaction(struct bytes *out, const struct operation *operation,
+                              const struct operation *original) {
+  struct transaction transaction = {0}, whole = {0};
+  size_t next = 0;
   const bool is_one = operation->arguments->kind == OPERATION_CALL &&
                       is_transaction(operation_input(operation)) &&
                       transaction_read(operation, &transaction, NULL) == 0;
+  if (is_one && original && transaction_read(original, &whole, NULL) != 0)
+    whole.count = 0;
   for (size_t i = 0; is_one && i < transaction.count; i++) {
     const struct transaction_step *step = &transaction.steps[i];
     bytes_append_format(out, "%s", i > 0 ? "; " : "");
@@ -237,25 +267,55 @@ static bool print_transaction(struct bytes *out, const struct operation *operati
       print_json(out, step->replaces ? "write " : "append ", step->value);
     print_json(out, step->is_write ? " to " : "read ", step->key);
     if (!step->is_write && operation->outcome == OUTCOME_OK)
-      print_json(out, " = ", step->value.data ? step->value : text_of("null"));
+      print_read(out, step, &whole, &next);
   }
   if (is_one)
     bytes_append_format(out, " -> %s", operation->outcome == OUTCOME_OK ? "ok" : "");
   if (is_one && operation->outcome != OUTCOME_OK)
-    print_call_result(out, operation);
+    print_call_result(out, operation, NULL);
+  free(whole.steps);
   free(transaction.steps);
   return is_one;
 }
 
-void operation_print(const struct operation *operation, char *out, size_t size) {
+static int compare_indexes(const void *index, const void *operation) {
+  return COMPARE(*(const uint64_t *)index, ((const struct operation *)operation)->invoke_index);
+}
+
+const struct operation *history_original_of(const struct history *history,
+                                            const struct operation *operation) {
+  if (!history || history->count == 0)
+    return NULL;
+  const struct operation *found = bsearch(&operation->invoke_index, history->operations, history->count,
+                                          sizeof *history->operations, compare_indexes);
+  for (size_t i = 0; !found && i < history->count; i++) /* indexes in other formats may be unsorted */
+    if (history->operations[i].invoke_index == operation->invoke_index)
+      found = &history->operations[i];
+  return found;
+}
+
+void operation_print_part(const struct operation *operation, const struct history *whole, char *out,
+                          size_t size) {
   struct bytes text = {0};
   const struct arguments arguments = operation_arguments(operation);
-  if (!print_transaction(&text, operation)) {
+  const bool is_call = arguments.kind == OPERATION_CALL;
+  const struct operation *original = is_call ? history_original_of(whole, operation) : NULL;
+  if (original &&
+      original->arguments->kind != OPERATION_CALL) /* The files of a run may not belong together. */
+    original = NULL;
+  if (!print_transaction(&text, operation, original)) {
     print_arguments(&text, &arguments);
     bytes_append_format(&text, " -> ");
-    print_result(&text, operation);
+    if (is_call)
+      print_call_result(&text, operation, original);
+    else
+      print_result(&text, operation);
   }
   copy_out(&text, out, size);
+}
+
+void operation_print(const struct operation *operation, char *out, size_t size) {
+  operation_print_part(operation, NULL, out, size);
 }
 
 struct operation_label operation_label(bool is_transaction, size_t position) {

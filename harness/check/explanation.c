@@ -93,6 +93,25 @@ static void append_node(struct bytes *text, const struct explanation_context *co
   }
 }
 
+/* Appends ", and was cut off from 1.036 s on (partition-primary)" for the last fault that began at a
+ * node after its response. Naming that fault before the response would read as if it had come first. */
+static void append_later_fault(struct bytes *text, const struct explanation_context *context,
+                               const struct operation *answer, int64_t by_ns) {
+  const struct timeline_fault *found[NODE_FAULTS_MAX];
+  if (faults_of(context, answer->node, answer->complete_time_ns, by_ns, found) == 0 ||
+      timeline_fault_began_ns(found[0]) <= answer->complete_time_ns)
+    return;
+  const char *effect = timeline_fault_effect(context->source->timeline, found[0], answer->node);
+  append(text, ", and was %s%s", effect ?: "under ", effect ? "" : found[0]->name);
+  append_time(text, context, " from ", timeline_fault_began_ns(found[0]));
+  if (found[0]->healed_ns != 0 && found[0]->healed_ns <= by_ns)
+    append_time(text, context, " to ", found[0]->healed_ns);
+  else
+    append(text, " on");
+  if (effect)
+    append(text, " (%s)", found[0]->name);
+}
+
 /* ---- JSON members, which repeat the facts of the sentence ---- */
 
 static void set_time(json_t *object, const struct explanation_context *context, const char *member,
@@ -262,13 +281,13 @@ static bool describe_lost_write(json_t *explanation, struct bytes *text,
     if (!later)
       continue;
     append(text, "lost write: ");
-    append_node(text, context, write->node, write->invoke_time_ns, later->since_ns);
+    append_node(text, context, write->node, write->invoke_time_ns, write->complete_time_ns);
     append(text, " had answered [%zu]", i + 1);
     append_time(text, context, " at ", write->complete_time_ns);
-    append(text,
-           " as primary of term %" PRIu64 " with log index %" PRIu64 "; n%" PRId32
-           ", primary of term %" PRIu64,
-           operation_term(write), operation_commit(write), later->node, later->term);
+    append(text, " as primary of term %" PRIu64 " with log index %" PRIu64, operation_term(write),
+           operation_commit(write));
+    append_later_fault(text, context, write, later->since_ns);
+    append(text, "; n%" PRId32 ", primary of term %" PRIu64, later->node, later->term);
     append_time(text, context, " since ", later->since_ns);
     append(text, ", wrote its own entries from index %" PRIu64 " on", later->first_index);
     set_answer(explanation, context, i, write->invoke_time_ns);
@@ -430,7 +449,7 @@ static ptrdiff_t answer_before(const struct explanation_context *context, const 
 /* Appends a clause such as " answered [2] (read -> ok 1) at 5.700 s". */
 static void append_answer(struct bytes *text, const struct explanation_context *context, size_t number) {
   char operation[OPERATION_TEXT_SIZE];
-  operation_print(operation_at(context, number), operation, sizeof operation);
+  operation_print_part(operation_at(context, number), context->source->history, operation, sizeof operation);
   append(text, " answered %s (%s)", history_label(context->source->counterexample, number).text, operation);
   append_time(text, context, " at ", operation_at(context, number)->complete_time_ns);
 }
@@ -451,9 +470,11 @@ static bool append_contradicted(struct bytes *text, const struct explanation_con
   if (before->node == answer->node)
     append(text, "it");
   else
-    append_node(text, context, before->node, before->invoke_time_ns, answer->complete_time_ns);
+    append_node(text, context, before->node, before->invoke_time_ns, before->complete_time_ns);
   append(text, " had");
   append_answer(text, context, (size_t)at);
+  if (before->node != answer->node)
+    append_later_fault(text, context, before, answer->complete_time_ns);
   return true;
 }
 
@@ -490,6 +511,10 @@ static bool describe_two_primaries(json_t *explanation, struct bytes *text,
     json_array_append_new(primaries, primary);
   }
   json_object_set_new(explanation, "primaries", primaries);
+  json_t *overlap = json_object();
+  set_time(overlap, context, "from_ns", context->split.from_ns);
+  set_time(overlap, context, "to_ns", context->split.to_ns);
+  json_object_set_new(explanation, "overlap", overlap);
   return true;
 }
 

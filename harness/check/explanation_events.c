@@ -86,7 +86,7 @@ static void add_operations(struct events *events, const struct explanation_conte
   for (size_t i = 0; i < context->count; i++) {
     const struct operation *operation = operation_at(context, i);
     char text[600];
-    operation_print(operation, text, sizeof text);
+    operation_print_part(operation, context->source->history, text, sizeof text);
     for (int answered = 0; answered <= (operation->complete_event != NO_EVENT); answered++) {
       json_t *added = add(events, context, answered ? operation->complete_time_ns : operation->invoke_time_ns,
                           answered ? "answer" : "invoke", operation->node,

@@ -33,6 +33,8 @@ const char *explanation_span(int64_t from_ns, int64_t to_ns, char out[EXPLANATIO
   char to[EXPLANATION_TIME_SIZE];
   explanation_time(from_ns, out);
   explanation_time(to_ns, to);
+  if (from_ns == 0 && to_ns > 0 && to_ns < 10 * NS_PER_MS) /* The end is not in seconds. */
+    snprintf(out, EXPLANATION_TIME_SIZE, "0");
   const size_t used =
       strlen(out) - (is_before_load(from_ns) && is_before_load(to_ns) ? strlen(BEFORE_LOAD) : 0);
   if (strcmp(out, to) != 0)

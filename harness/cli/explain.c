@@ -132,7 +132,7 @@ static void print_counterexample(const struct checked *checked, const struct sur
   for (size_t i = 0; i < counterexample->count && i < SHOWN_MAX; i++) {
     const struct operation *operation = &counterexample->operations[i];
     char text[2000];
-    operation_print(operation, text, sizeof text);
+    operation_print_part(operation, checked->history, text, sizeof text);
     printf("  %s index %" PRIu64 "  %s\n", history_label(counterexample, i).text, operation->invoke_index,
            text);
     print_circumstances(counterexample, operation, &around->timeline, zero_ns, timed);

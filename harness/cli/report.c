@@ -137,12 +137,11 @@ int report_command(int argc, char **argv) {
           .examples = report_examples,
           .summary =
               "Regenerates report.html for a run (a directory, TEST/TIME, or latest), or the page of a\n"
-              "search from its summary. For any other\n"
-              "history, or - for standard input, checks it and writes a page with the verdict, the\n"
-              "explanation and a timeline of the operations. Prints the path of the page. A file's verdict\n"
-              "and warnings about unreadable parts of a run go to standard error. A run's report is never\n"
-              "replaced by one with fewer operations. Exit codes: 0 the page was written, whatever the\n"
-              "verdict; 3 it was not written; 64 usage error.",
+              "search from its summary. For any other history, or - for standard input, checks it and\n"
+              "writes a page with the verdict, the explanation and a timeline of the operations. Prints\n"
+              "the path of the page. A file's verdict and warnings about unreadable parts of a run go to\n"
+              "standard error. A run's report is never replaced by one with fewer operations. Exit codes:\n"
+              "0 the page was written, whatever the verdict; 3 it was not written; 64 usage error.",
           .positional = "RUN|FILE",
           .values = {&s.of},
           .usage_error =

@@ -30,6 +30,7 @@ const struct flag_example export_examples[] = {
 
 const struct flag_example report_examples[] = {
     {"assay report history.edn --output history.html", "draw any history"},
+    {"assay report store/search-etcd.json", "write the page of a search"},
     {0},
 };
 

@@ -1,6 +1,9 @@
 #include "harness/common/html.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+
+#define LONG_TEXT_BYTES 40
 
 void html_raw(struct bytes *page, const char *markup) {
   bytes_append(page, markup, strlen(markup));
@@ -41,27 +44,39 @@ void html_json(struct bytes *page, const char *id, const json_t *data) {
   html_raw(page, "</script>\n");
 }
 
-/* A cell that holds a string and is not in the first column gets the class "text", which left-aligns it. */
+/* Returns the attributes of a column's cells. Text is left-aligned, and long text gets a minimum width, so
+ * that a narrow screen scrolls the table instead of breaking the text after each word. */
+static const char *attributes_of(const struct table_column *column, const json_t *rows) {
+  const char *attributes = NULL;
+  const json_t *row;
+  size_t i;
+  json_array_foreach(rows, i, row) {
+    const json_t *value = json_object_get(row, column->member);
+    if (json_string_length(value) > LONG_TEXT_BYTES)
+      return "class=\"text long\"";
+    if (json_is_string(value))
+      attributes = "class=\"text\"";
+  }
+  return attributes;
+}
+
 void html_table(struct bytes *page, const struct table_column *columns, size_t count, const json_t *rows) {
-  static const char left[] = "class=\"text\"";
+  const char **attributes = (const char **)xcalloc(count, sizeof *attributes);
   char text[COUNT_TEXT_SIZE];
   const json_t *row;
   size_t i;
   html_raw(page, "<div class=\"wide\"><table><tr>");
   for (size_t at = 0; at < count; at++) {
-    bool is_text = false;
-    json_array_foreach(rows, i, row) is_text |= json_is_string(json_object_get(row, columns[at].member));
-    html_element(page, "th", at > 0 && is_text ? left : NULL, columns[at].title);
+    attributes[at] = at > 0 ? attributes_of(&columns[at], rows) : NULL;
+    html_element(page, "th", attributes[at], columns[at].title);
   }
   html_raw(page, "</tr>\n");
   json_array_foreach(rows, i, row) {
     html_raw(page, "<tr>");
-    for (size_t at = 0; at < count; at++) {
-      const char *cell = table_cell(&columns[at], row, text);
-      const bool is_text = at > 0 && json_is_string(json_object_get(row, columns[at].member));
-      html_element(page, "td", is_text ? left : NULL, cell ? cell : "–");
-    }
+    for (size_t at = 0; at < count; at++)
+      html_element(page, "td", attributes[at], table_cell(&columns[at], row, text) ?: "–");
     html_raw(page, "</tr>\n");
   }
   html_raw(page, "</table></div>\n");
+  free((void *)attributes);
 }

@@ -62,7 +62,7 @@ const char *element_figure(const json_t *object, const char *member, char out[CO
     snprintf(out, COUNT_TEXT_SIZE, "%.28s/s", count_text(json_integer_value(value), count));
     return out;
   }
-  if (strcmp(member, "seconds") == 0 && json_number_value(value) >= 120)
+  if (fnmatch("*seconds", member, 0) == 0 && json_number_value(value) >= 120)
     return long_duration_text(json_number_value(value), out);
   return figure_text(member, value, out);
 }

@@ -49,6 +49,37 @@ static json_t *crash_row(const json_t *crash) {
                    document_string(crash, "reason", "?"), "fault", document_string(crash, "fault", no_fault));
 }
 
+struct crash_counts findings_crash_counts(const json_t *crashes) {
+  const json_t *crash;
+  int64_t listed_at_start = 0;
+  size_t i;
+  /* An older result does not count them. */
+  json_array_foreach(json_object_get(crashes, "nodes"), i, crash) {
+    listed_at_start += document_boolean(crash, "at_start", false) && !document_string(crash, "fault", NULL);
+  }
+  const int64_t all = document_integer(crashes, "count", 0),
+                at_start = document_integer(crashes, "at_start", listed_at_start),
+                unexplained = document_integer(crashes, "without_fault", 0);
+  const struct {
+    int64_t count;
+    const char *cause;
+  } parts[] = {
+      {at_start, "at start-up"},
+      {(int64_t)((uint64_t)all - (uint64_t)at_start - (uint64_t)unexplained), "during or after a fault"},
+      {unexplained, "that no fault explains"}};
+  struct crash_counts counts;
+  size_t used = (size_t)snprintf(counts.text, sizeof counts.text, "%" PRId64 " in all", all);
+  const char *separator = ": ";
+  for (i = 0; i < ARRAY_SIZE(parts); i++) {
+    if (parts[i].count <= 0)
+      continue;
+    used += (size_t)snprintf(counts.text + used, sizeof counts.text - used, "%s%" PRId64 " %s", separator,
+                             parts[i].count, parts[i].cause);
+    separator = ", ";
+  }
+  return counts;
+}
+
 static void append_crashes(struct bytes *page, const json_t *crashes) {
   static const struct table_column columns[] = {
       {"node", "node"}, {"at", "at"}, {"reason", "reason"}, {"during or after", "fault"}};
@@ -59,9 +90,7 @@ static void append_crashes(struct bytes *page, const json_t *crashes) {
   json_t *rows = json_array();
   for (size_t i = 0; i < json_array_size(listed) && i < CRASHES_SHOWN_MAX; i++)
     json_array_append_new(rows, crash_row(json_array_get(listed, i)));
-  html_format(page,
-              "<h2 id=\"crashes\">Crashes</h2>\n<p>%" PRId64 " in all, %" PRId64 " that no fault explains.",
-              count, document_integer(crashes, "without_fault", 0));
+  html_format(page, "<h2 id=\"crashes\">Crashes</h2>\n<p>%s.", findings_crash_counts(crashes).text);
   if ((uint64_t)count > json_array_size(rows))
     html_format(page, " The table has the first %zu.", json_array_size(rows));
   html_raw(page, "</p>\n");
@@ -126,9 +155,11 @@ void findings_append_coverage(struct bytes *page, const json_t *result) {
       {"items", "items"},         {"unread", "unread"},         {"acknowledged", "acknowledged"},
       {"lost", "lost"},           {"duplicated", "duplicated"}, {"unexpected", "unexpected"},
       {"recovered", "recovered"}, {"missing", "missing"}};
+  html_raw(page, "<div class=\"beside\">");
   append_counts(page, "What was checked", checked, ARRAY_SIZE(checked), json_object_get(result, "evidence"));
   append_counts(page, "Final read", final_read, ARRAY_SIZE(final_read),
                 json_object_get(result, "final_read"));
+  html_raw(page, "</div>\n");
   const json_t *situations = json_object_get(result, "situations");
   if (json_array_size(situations) == 0)
     return;

@@ -25,4 +25,10 @@ void findings_append_failures(struct bytes *page, const json_t *result);
 /* Appends the sections on what was checked and on the final read. */
 void findings_append_coverage(struct bytes *page, const json_t *result);
 
+/* Returns a text such as "5 in all: 4 at start-up, 1 that no fault explains" for the member "crashes". */
+struct crash_counts {
+  char text[200];
+};
+struct crash_counts findings_crash_counts(const json_t *crashes);
+
 #endif

@@ -184,10 +184,14 @@ static void append_parameters(struct bytes *page, const struct material *materia
     if (!json_is_object(value) && !json_is_array(value) && strcmp(name, "command") != 0)
       append_row(page, name, material->test, name);
   }
-  static const char *const groups[] = {"versions", "machine"};
+  static const char *const groups[][2] = {{"versions", "version of "}, {"machine", "machine: "}};
   for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
-    json_t *group = json_object_get(material->test, groups[i]);
-    json_object_foreach(group, name, value) append_row(page, name, group, name);
+    json_t *group = json_object_get(material->test, groups[i][0]);
+    json_object_foreach(group, name, value) {
+      char label[100];
+      text_format(label, sizeof label, "%s%s", groups[i][1], name);
+      append_row(page, strcmp(name, "commit") == 0 ? "Assay's commit" : label, group, name);
+    }
   }
   html_raw(page, "</table></details>\n");
 }

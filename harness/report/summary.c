@@ -12,6 +12,7 @@
 #include "harness/judge/features/features.h"
 #include "harness/judge/places/places.h"
 #include "harness/judge/situations/situations.h"
+#include "harness/report/findings.h"
 #include "harness/store/store.h"
 #include "harness/store/timeline/timeline.h"
 #include "nemesis/nemesis.h"
@@ -176,9 +177,7 @@ static void print_crashes(FILE *out, const json_t *result) {
   const json_t *crashes = json_object_get(result, "crashes"), *listed = json_object_get(crashes, "nodes"),
                *log_errors = json_object_get(result, "log_errors");
   if (json_array_size(listed) > 0)
-    fprintf(out, "crashes %lld · that no fault explains %lld\n",
-            (long long)document_integer(crashes, "count", 0),
-            (long long)document_integer(crashes, "without_fault", 0));
+    fprintf(out, "crashes %s\n", findings_crash_counts(crashes).text);
   for (size_t i = 0; i < json_array_size(listed) && i < CRASHES_SHOWN_MAX; i++) {
     char time[EXPLANATION_TIME_SIZE];
     const json_t *crash = json_array_get(listed, i);

@@ -14,9 +14,18 @@ static void print_member(FILE *out, const char *label, const json_t *object, con
     fprintf(out, "  %-8s %s\n", label, shown(text));
 }
 
-static void print_owned(FILE *out, const char *label, char *text) {
+static void print_injected(FILE *out, const json_t *finding) {
+  char *faults = search_faults_text(finding);
+  if (faults)
+    fprintf(out, "  under    %s\n", shown(faults));
+  free(faults);
+}
+
+static void print_shrunk(FILE *out, const json_t *finding) {
+  char *text = search_shrunk_text(finding), *command = search_shrink_command(finding);
   if (text)
-    fprintf(out, "  %-8s %s\n", label, shown(text));
+    fprintf(out, "  shrunk   %s%s%s\n", text, command ? ": " : "", command ?: "");
+  free(command);
   free(text);
 }
 
@@ -39,12 +48,12 @@ static void print_finding(FILE *out, const json_t *finding) {
     fprintf(out, "  found    by an earlier search of this version\n");
   else if (!is_known && json_object_get(finding, "shard"))
     fprintf(out, "  found    by shard %" PRId64 "\n", document_integer(finding, "shard", 0));
-  print_owned(out, "under", search_faults_text(finding));
+  print_injected(out, finding);
   size_t i;
   json_array_foreach(json_object_get(finding, "rounds"), i, sentence) {
     fprintf(out, "  %-8s %s\n", i == 0 ? "rounds" : "", shown(json_string_value(sentence) ?: ""));
   }
-  print_owned(out, "shrunk", search_shrunk_text(finding));
+  print_shrunk(out, finding);
   print_member(out, "run", finding, "run");
   if (!json_equal(json_object_get(finding, "command"), json_object_get(finding, "replay")))
     print_member(out, "again", finding, "command");
@@ -53,7 +62,7 @@ static void print_finding(FILE *out, const json_t *finding) {
 }
 
 static void print_settings(FILE *out, const json_t *summary) {
-  json_t *rows = search_settings_rows(summary), *row;
+  json_t *rows = search_settings_rows(summary, " "), *row;
   size_t i;
   json_array_foreach(rows, i, row) {
     fprintf(out, "%s%-18s %s\n", i == 0 ? "\nsetting            values tested\n" : "",

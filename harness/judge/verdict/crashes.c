@@ -226,7 +226,7 @@ struct listing {
   const struct history *history;
   json_t *listed;
   json_t *kinds; /* For each kind of crash, whether one without a fault is listed */
-  json_int_t count, without_fault;
+  json_int_t count, without_fault, at_start;
   struct last_crash last[CLUSTER_NODES_MAX + 1][2]; /* By node, and by `needs_failure` */
 };
 
@@ -266,6 +266,7 @@ static void add_row(struct listing *listing, json_t *row) {
            document_boolean(row, "restarted", false), panic ? log_message_of(panic, 0).text : "-");
   listing->count++;
   listing->without_fault += is_unprovoked;
+  listing->at_start += !is_unprovoked && !document_string(row, "fault", NULL);
   /* A crash loop must not crowd out another class. */
   const int64_t listed_kind = document_integer(listing->kinds, as_utf8(kind), -1);
   if (listing->count <= CRASHES_LISTED_MAX || listed_kind < is_unprovoked) {
@@ -364,6 +365,7 @@ json_t *crashes_find(const struct settings *settings, const struct timeline *tim
       add_logged_panic(&listing, one);
   }
   json_decref(listing.kinds);
-  return json_pack("{s:I, s:I, s:o, s:s*}", "count", listing.count, "without_fault", listing.without_fault,
-                   "nodes", listing.listed, "erased_log", erased);
+  return json_pack("{s:I, s:I, s:I, s:o, s:s*}", "count", listing.count, "without_fault",
+                   listing.without_fault, "at_start", listing.at_start, "nodes", listing.listed, "erased_log",
+                   erased);
 }

@@ -59,11 +59,12 @@ static json_t *operations_json(const struct statistics *statistics) {
 /* Maximum number of operations stored as text, in case a counterexample could not be minimised. */
 #define TEXTS_MAX 30
 
-static void add_counterexample(json_t *result, const struct history *counterexample) {
+static void add_counterexample(json_t *result, const struct history *counterexample,
+                               const struct history *whole) {
   json_t *indexes = json_array(), *texts = json_array();
   for (size_t i = 0; i < counterexample->count; i++) {
     char text[600];
-    operation_print(&counterexample->operations[i], text, sizeof text);
+    operation_print_part(&counterexample->operations[i], whole, text, sizeof text);
     json_array_append_new(indexes, json_integer((json_int_t)counterexample->operations[i].invoke_index));
     if (i < TEXTS_MAX)
       json_array_append_new(texts, document_text(text));
@@ -105,7 +106,7 @@ static void add_check(json_t *result, const struct run_evidence *evidence) {
                                 (json_int_t)counters->unknown_promoted));
   json_object_set_new(result, "other_classes", checked_other_classes(check));
   if (check->counterexample)
-    add_counterexample(result, check->counterexample);
+    add_counterexample(result, check->counterexample, evidence->history);
 }
 
 static const char *replicas_name(enum replicas_verdict replicas) {

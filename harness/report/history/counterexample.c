@@ -15,7 +15,7 @@
 #define ROWS_MAX 600
 
 struct counterexample_view {
-  const struct history *history;
+  const struct history *history, *whole; /* the counterexample, and what it was taken from */
   const struct timeline *timeline;
   size_t impossible;
   const json_t *aliases;
@@ -139,7 +139,7 @@ static void append_operation(struct bytes *page, const struct counterexample_vie
   const struct operation *operation = &view->history->operations[index];
   const bool open = operation->complete_event == NO_EVENT || operation->outcome == OUTCOME_INFO;
   char text[4000], node[64] = "", process[PROCESS_TEXT_SIZE];
-  operation_print(operation, text, sizeof text);
+  operation_print_part(operation, view->whole, text, sizeof text);
   html_format(page, "<div class=\"row%s\"><div class=\"what\"><b>%s</b> <code>",
               index == view->impossible ? " impossible" : "", history_label(view->history, index).text);
   html_text(page, text);
@@ -166,11 +166,13 @@ static void append_operation(struct bytes *page, const struct counterexample_vie
   html_raw(page, "</div>\n");
 }
 
-void counterexample_append(struct bytes *page, const struct history *counterexample, size_t contradicted,
-                           const json_t *aliases, const struct timeline *timeline, int64_t zero_ns) {
+void counterexample_append(struct bytes *page, const struct history *counterexample,
+                           const struct history *whole, size_t contradicted, const json_t *aliases,
+                           const struct timeline *timeline, int64_t zero_ns) {
   if (counterexample->count == 0)
     return;
   struct counterexample_view view = {.history = counterexample,
+                                     .whole = whole,
                                      .timeline = timeline,
                                      .impossible = contradicted,
                                      .aliases = aliases,

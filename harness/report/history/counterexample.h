@@ -10,7 +10,8 @@
  * spaced regardless of their times. `timeline` may be NULL. Times are relative to `zero_ns`, and are omitted
  * if the history has none. `contradicted` is the position in the counterexample of the operation to show in
  * red. `aliases` comes from aliases_new(). */
-void counterexample_append(struct bytes *page, const struct history *counterexample, size_t contradicted,
-                           const json_t *aliases, const struct timeline *timeline, int64_t zero_ns);
+void counterexample_append(struct bytes *page, const struct history *counterexample,
+                           const struct history *whole, size_t contradicted, const json_t *aliases,
+                           const struct timeline *timeline, int64_t zero_ns);
 
 #endif

@@ -47,13 +47,14 @@ static void append_drawing(struct bytes *page, const json_t *cycle, const struct
   html_raw(page, "</svg>\n");
 }
 
-static void append_legend(struct bytes *page, const json_t *cycle, const struct history *counterexample) {
+static void append_legend(struct bytes *page, const json_t *cycle, const struct history *counterexample,
+                          const struct history *whole) {
   html_raw(page, "<div>\n");
   for (size_t i = 0; i < json_array_size(cycle); i++) {
     const json_t *edge = json_array_get(cycle, i);
     const size_t from = position_of(counterexample, edge, "from");
     char text[4000];
-    operation_print(&counterexample->operations[from], text, sizeof text);
+    operation_print_part(&counterexample->operations[from], whole, text, sizeof text);
     html_format(page, "<div class=\"what\"><b>T%zu</b> ", from + 1);
     html_element(page, "code", NULL, text);
     html_format(page, "<small>precedes T%zu (", position_of(counterexample, edge, "to") + 1);
@@ -65,7 +66,8 @@ static void append_legend(struct bytes *page, const json_t *cycle, const struct 
   html_raw(page, "</div>");
 }
 
-void cycle_append(struct bytes *page, const json_t *cycle, const struct history *counterexample) {
+void cycle_append(struct bytes *page, const json_t *cycle, const struct history *counterexample,
+                  const struct history *whole) {
   const size_t count = json_array_size(cycle);
   if (count < 2 || !counterexample)
     return;
@@ -75,7 +77,9 @@ void cycle_append(struct bytes *page, const json_t *cycle, const struct history 
   html_raw(page, "<div id=\"cycle\">");
   if (count <= DRAWN_MAX)
     append_drawing(page, cycle, counterexample);
-  append_legend(page, cycle, counterexample);
-  html_raw(page,
-           "</div>\n<p class=\"dim\">Each transaction must precede the next, so none can come first.</p>\n");
+  append_legend(page, cycle, counterexample, whole);
+  html_raw(
+      page,
+      "</div>\n<p class=\"dim\">Each transaction must precede the next, so none can come first. Only the steps and list "
+      "elements that the violation needs are shown.</p>\n");
 }

@@ -8,6 +8,7 @@
 
 /* `cycle` is the member of that name in a result. Appends nothing if it is NULL or empty, or does not fit the
  * counterexample. */
-void cycle_append(struct bytes *page, const json_t *cycle, const struct history *counterexample);
+void cycle_append(struct bytes *page, const json_t *cycle, const struct history *counterexample,
+                  const struct history *whole);
 
 #endif

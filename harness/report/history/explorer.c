@@ -11,6 +11,7 @@
 #include "harness/report/history/counterexample.h"
 #include "harness/report/history/cycle.h"
 #include "harness/report/history/lifelines.h"
+#include "harness/report/history/split.h"
 #include "histories/recorded.h"
 #include "histories/transaction.h"
 
@@ -24,21 +25,6 @@ struct marked_operations {
   uint32_t positions[MARKED_MAX + 2]; /* most important first */
   size_t count;
 };
-
-static int compare_indexes(const void *index, const void *operation) {
-  return COMPARE(*(const uint64_t *)index, ((const struct operation *)operation)->invoke_index);
-}
-
-/* Returns the operation of the history that corresponds to a counterexample operation, or NULL if there is
- * none. */
-static const struct operation *original_of(const struct history *history, const struct operation *operation) {
-  const struct operation *found = bsearch(&operation->invoke_index, history->operations, history->count,
-                                          sizeof *history->operations, compare_indexes);
-  for (size_t i = 0; !found && i < history->count; i++) /* indexes in other formats may be unsorted */
-    if (history->operations[i].invoke_index == operation->invoke_index)
-      found = &history->operations[i];
-  return found;
-}
 
 /* Returns the position in the counterexample of the operation that completed last. */
 static size_t answered_last(const struct history *counterexample) {
@@ -83,7 +69,7 @@ static json_t *mark_counterexample(struct marked_operations *marked, const struc
   const size_t contradicted = counterexample && counterexample->count > 0 ? contradicted_in(source) : 0;
   for (size_t i = 0; counterexample && i < counterexample->count && i < MARKED_MAX; i++) {
     const size_t at = i == 0 ? contradicted : i - (i <= contradicted);
-    const struct operation *operation = original_of(history, &counterexample->operations[at]);
+    const struct operation *operation = history_original_of(history, &counterexample->operations[at]);
     if (!operation)
       break;
     json_t *one = mark(marked, history, operation);
@@ -99,7 +85,8 @@ static uint32_t last_event_of(const struct explorer_source *source) {
   const struct history *counterexample = source->input.counterexample;
   const struct operation *last = NULL;
   if (counterexample && counterexample->count > 0)
-    last = original_of(source->input.history, &counterexample->operations[answered_last(counterexample)]);
+    last = history_original_of(source->input.history,
+                               &counterexample->operations[answered_last(counterexample)]);
   return last ? last->complete_event : NO_EVENT;
 }
 
@@ -171,6 +158,7 @@ static void append_charts(struct bytes *page, const struct explorer_source *sour
   find_order(&order, source);
   json_object_set_new(data, "counterexample", mark_counterexample(&marked, source));
   json_object_set_new(data, "order", describe_order(&marked, source, &order, &axis));
+  json_object_set_new(data, "split", timed ? split_of(source->diagnosis) : json_null());
   json_object_set_new(data, "names", name_processes(history));
   json_object_set(data, "aliases", aliases);
   json_object_set_new(data, "transactions", json_boolean(family_traits[history_family(history)].has_steps));
@@ -250,7 +238,7 @@ static void append_reason(struct bytes *page, const struct explorer_source *sour
   }
   if (source->explanation)
     append_explanation(page, source);
-  cycle_append(page, source->cycle, source->input.counterexample);
+  cycle_append(page, source->cycle, source->input.counterexample, source->input.history);
 }
 
 static void append_steps(struct bytes *page, const struct explorer_source *source, const json_t *aliases) {
@@ -262,7 +250,8 @@ static void append_steps(struct bytes *page, const struct explorer_source *sourc
   if (counterexample || source->diagnosis)
     html_raw(page, "<h2>The violation, step by step</h2>\n");
   if (counterexample)
-    counterexample_append(page, counterexample, contradicted, aliases, timeline, zero_ns);
+    counterexample_append(page, counterexample, source->input.history, contradicted, aliases, timeline,
+                          zero_ns);
   if (source->diagnosis)
     lifelines_append(page, source->diagnosis, counterexample, contradicted, aliases, timeline, zero_ns);
 }
@@ -270,7 +259,15 @@ static void append_steps(struct bytes *page, const struct explorer_source *sourc
 void explorer_append(struct bytes *page, const struct explorer_source *source) {
   append_reason(page, source);
   json_t *aliases = aliases_new(source->input.history ? source->input.history : source->input.counterexample);
-  append_charts(page, source, aliases);
-  append_steps(page, source, aliases);
+  struct explorer_source drawn = *source;
+  struct timeline timeline = {0};
+  if (source->input.timeline) {
+    timeline = split_add_to_timeline(source->input.timeline, source->diagnosis,
+                                     explanation_zero_ns(source->input.history, source->input.timeline));
+    drawn.input.timeline = &timeline;
+  }
+  append_charts(page, &drawn, aliases);
+  append_steps(page, &drawn, aliases);
+  free(timeline.leaderships);
   json_decref(aliases);
 }

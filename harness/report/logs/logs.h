@@ -48,7 +48,7 @@ extern const char *const logs_row_kinds[];
 void logs_merge(const struct logs_source *source, const struct logs_request *request,
                 bool (*take)(void *context, const struct logs_row *row), void *context);
 
-/* Appends the section of a report. Appends nothing for a run without a violation or without log lines. */
+/* Appends the section of a report. Appends nothing for a run without a violation. */
 void logs_append(struct bytes *page, const struct logs_source *source);
 
 #endif

@@ -1,4 +1,7 @@
 /* section.c: the timeline as a section of a report. */
+#include <limits.h>
+#include <sys/stat.h>
+
 #include "harness/check/explanation.h"
 #include "harness/common/html.h"
 #include "harness/report/logs/logs.h"
@@ -36,6 +39,24 @@ static bool append_row(void *context, const struct logs_row *row) {
   return true;
 }
 
+static const char *reason_for_no_lines(const char *run) {
+  bool has_log = false, has_text = false;
+  for (int node = 1; node <= CLUSTER_NODES_MAX; node++) {
+    char path[PATH_MAX];
+    struct stat info;
+    snprintf(path, sizeof path, "%s/nodes/n%d/log", run, node);
+    if (stat(path, &info) != 0)
+      continue;
+    has_log = true;
+    has_text |= info.st_size > 0;
+  }
+  if (has_text)
+    return "They logged nothing around the violation. <code>assay logs --all</code> prints every line.";
+  if (has_log)
+    return "Their logs are empty. Assay records what a node writes to standard output and standard error.";
+  return "This run has no logs of its nodes.";
+}
+
 void logs_append(struct bytes *page, const struct logs_source *source) {
   if (result_verdict(source->result) != RUN_INVALID)
     return;
@@ -52,6 +73,9 @@ void logs_append(struct bytes *page, const struct logs_source *source) {
     html_raw(page, ".</p>\n<div class=\"log\">\n");
     bytes_append(page, section.rows.data, section.rows.size);
     html_raw(page, "</div>\n");
+  } else {
+    html_format(page, "<h2 id=\"logs\">What the nodes logged</h2>\n<p>%s</p>\n",
+                reason_for_no_lines(source->run));
   }
   bytes_free(&section.rows);
 }

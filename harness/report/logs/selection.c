@@ -9,6 +9,7 @@
 #define SHAPE_BYTES 600    /* Of a line, that decide its shape */
 #define SIMILAR_MAX 3      /* Lines of one shape and node between two events */
 #define RARE_MAX 10        /* How often all nodes together may have logged a shape that is rare */
+#define OPERATIONS_MAX 16  /* The last ones of a counterexample, whose lines are kept */
 #define TRACKED_MAX 500000 /* Shapes, and candidates of one node and reason */
 
 enum reason { NAMES_KEY, IS_NEAR, IS_RARE, REASONS };
@@ -110,6 +111,20 @@ static size_t count_line(struct selector *selector, uint64_t shape, size_t node,
   return ++tally->repeats;
 }
 
+/* A busy key has thousands of lines. Those of an early write of the counterexample matter as much as those of
+ * the read that shows the violation. */
+static int64_t distance_to_operations_ns(const struct selector *selector, int64_t time_ns) {
+  const struct history *example = selector->source->counterexample;
+  int64_t nearest_ns = llabs(time_ns - selector->moments->violation_ns);
+  for (size_t i = 0; example && i < MIN(example->count, OPERATIONS_MAX); i++) {
+    const struct operation *operation = &example->operations[example->count - 1 - i];
+    const int64_t from_ns = operation->invoke_time_ns,
+                  to_ns = operation->complete_event == NO_EVENT ? from_ns : operation->complete_time_ns;
+    nearest_ns = MIN(nearest_ns, MAX(0, MAX(from_ns - time_ns, time_ns - to_ns)));
+  }
+  return nearest_ns;
+}
+
 static void read_log(struct selector *selector, struct dated_log *log, size_t node) {
   const struct moments *moments = selector->moments;
   struct candidates *candidates = selector->candidates[node];
@@ -132,7 +147,7 @@ static void read_log(struct selector *selector, struct dated_log *log, size_t no
       add_candidate(&candidates[NAMES_KEY],
                     (struct candidate){line.offset, log->growth_count == 0
                                                         ? distance
-                                                        : llabs(time_ns - moments->violation_ns)});
+                                                        : distance_to_operations_ns(selector, time_ns)});
     else if (is_near && repeats <= SIMILAR_MAX && line.raw.size > 0)
       add_candidate(&candidates[IS_NEAR],
                     (struct candidate){line.offset, distance, shape, is_notable(line.raw)});

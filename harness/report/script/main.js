@@ -1,8 +1,10 @@
 // Assembles the explorer, and writes the paragraphs about the longest order and about the data included in the page.
 /* global axis, byId, chosenCard, countText, data, durationText, element, forgetColours, hover, latency, listing, operations,
-   labelText, overview, periodText, processes, scene, steer, steerByKeys, throughput, timeText, view */
+   labelText, overview, periodText, processes, scene, steer, steerByKeys, throughput, timeText, view,
+   chooseTimeUnit */
 
 const PLACES_MAX = 6; // maximum number of buttons for counterexample operations
+const PLOTTED_MIN = 1e6; // ns; a shorter history has made-up times, whose rates and latencies mean nothing
 
 function offerPlaces() {
   if (!operations.marks.length) return;
@@ -68,14 +70,16 @@ function describeContents() {
 
 async function openExplorer() {
   await operations.unpack();
+  chooseTimeUnit(operations.last - data.origin);
   for (const period of [...data.leaderships, ...data.faults, ...data.availability]) if (!("to" in period)) period.to = Infinity;
-  const surfaces = {overview, axis, scene, processes, ...data.timed ? {latency, throughput} : {}};
+  const hasPlots = data.timed && operations.last - data.origin >= PLOTTED_MIN;
+  const surfaces = {overview, axis, scene, processes, ...hasPlots ? {latency, throughput} : {}};
   view.charts = [...Object.values(surfaces), listing, hover, chosenCard];
   for (const chart of view.charts) if (chart.prepare) chart.prepare();
   offerPlaces();
   describeOrder();
   describeContents();
-  byId("plots").hidden = !data.timed;
+  byId("plots").hidden = !hasPlots;
   byId("explorer").hidden = false;
   view.readAddress();
   cancelAnimationFrame(view.frame);

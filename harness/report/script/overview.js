@@ -68,6 +68,13 @@ function windowText() {
   return `${timeText(first, step)} to ${timeText(last, step)} · ${durationText(last - first)}`;
 }
 
+function matchText() {
+  if (!view.matches) return "";
+  if (!view.matchCount) return "No operation matches.";
+  const here = view.visible.reduce((sum, i) => sum + view.matches[i], 0);
+  return `${countText(here)} of ${countText(view.matchCount)} matches in this window`;
+}
+
 const axis = {
   pans: true,
 
@@ -89,5 +96,6 @@ const axis = {
       painter.fill("bad", violation - .75, 17, 1.5, 7);
     }
     byId("window").textContent = `${windowText()} · ${countText(view.visible.length, "operation")}`;
+    byId("matches").textContent = matchText();
   },
 };

@@ -50,6 +50,7 @@ const scene = {
       ...stack(data.faults, FAULT_ROWS_MAX).map((faults, i) => row((painter, y) => this.drawFaults(painter, y, faults, i))),
       ...data.availability.length ? [row((painter, y) => this.drawAvailability(painter, y))] : [],
       ...this.nodes.map((node) => this.nodeRow(node)),
+      ...data.split ? [row((painter, y) => this.drawSplit(painter, y))] : [],
       ...data.order ? [row((painter, y) => this.drawOrder(painter, y))] : [],
       ...marks.map((mark) => row((painter, y) => this.drawMark(painter, y, mark))),
     ];
@@ -131,6 +132,25 @@ const scene = {
       looks[one.what][1], {lines: [one.text], edge: 0, alpha: one.what === "fault-free" ? .15 : .5})));
   },
 
+  // The label goes next to a bar that is too short for it, because a split brain can last a few milliseconds.
+  drawSplit(painter, y) {
+    const {from, to, nodes} = data.split, extent = painter.extent(from, to, 3);
+    const label = `split brain: n${nodes[0]} and n${nodes[1]}`, font = {name: "bad", bold: true, backed: true};
+    painter.fill("line", 0, y, view.right, 1);
+    painter.caption("both", y + ROW / 2, {name: "bad"});
+    if (!extent) return;
+    painter.inPlot(() => painter.bar("bad", extent, y + 3, 17, {alpha: .3}));
+    this.spots.push({extent, y, height: ROW, found: {title: label, lines: [periodText(data.split)]}});
+    this.labelBar(label, extent, y + ROW / 2, font);
+  },
+
+  // Puts a label where there is most space: inside its bar, before it, or after it.
+  labelBar(words, [x, width], middle, font) {
+    const [room, at, align] = [[width - 10, Math.max(x, view.left) + 5, "left"], [x - view.left - 8, x - 7, "right"],
+      [view.right - x - width - 8, x + width + 7, "left"]].sort((a, b) => b[0] - a[0])[0];
+    this.labels.push([words, at, middle, {...font, room, align, backed: room !== width - 10}]);
+  },
+
   drawOrder(painter, y) {
     const {count, until = Infinity} = data.order;
     const label = `${until === Infinity ? "one order" : "the longest order"}: ${countText(count, "operation")}`;
@@ -165,10 +185,7 @@ const scene = {
       painter.line(name, [[x, y + 3], [x + width / 2, nodeY + 10], [x + width, y + 3]], {width: 1.25});
       painter.dot(name, x + width / 2, nodeY + 10, 4);
     });
-    // Put the label where there is most space: inside the bar, before it, or after it.
-    const [room, at, align] = [[width - 10, Math.max(x, view.left) + 5, "left"], [x - view.left - 8, x - 7, "right"],
-      [view.right - x - width - 8, x + width + 7, "left"]].sort((a, b) => b[0] - a[0])[0];
-    this.labels.push([words, at, middle, {...font, room, align, backed: room !== width - 10}]);
+    this.labelBar(words, extent, middle, font);
   },
 
   draw() {

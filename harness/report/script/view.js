@@ -1,8 +1,9 @@
 // The view: one time window for all charts, the selected operation, and a filter. The URL fragment stores all three.
-/* global byId, clamp, data, operations */
+/* global byId, clamp, data, operations, OUTCOMES */
 /* exported view */
 
 const FAULT_LEAD_MAX = 20e9; // ns; zooming to a violation includes the start of faults that began at most this much earlier
+const SPLIT_MARGIN = 1e9; // ns around a split brain that has no counterexample
 
 class View {
   constructor() {
@@ -47,8 +48,14 @@ class View {
     this.show(this.from + time, this.to + time);
   }
 
+  // Shows the counterexample. The headline names a split brain too, so the window then includes some of that.
   showViolation() {
-    this.showAnswers(operations.marks.map((mark) => mark.operation));
+    const {split} = data;
+    if (operations.marks.length) this.showAnswers(operations.marks.map((mark) => mark.operation));
+    else this.show(split.from - SPLIT_MARGIN, split.to + SPLIT_MARGIN);
+    if (!split) return;
+    const margin = this.span / 8;
+    this.show(Math.min(this.from, split.to - margin), Math.max(this.to, split.from + margin));
   }
 
   // Zooms to these operations, including the start of any faults that affected the first one's node.
@@ -74,28 +81,32 @@ class View {
     this.redraw();
   }
 
-  // Highlights the operations that match every word of the filter by their text, their node ("n2") or their process.
+  // Highlights the operations that match every word of the filter by their text, their outcome, their node ("n2") or
+  // their process. Case does not matter.
   async setFilter(filter) {
     byId("filter").value = this.filter = filter;
-    const wanted = filter.split(/\s+/).filter(Boolean);
+    const wanted = filter.toLowerCase().split(/\s+/).filter(Boolean);
     if (wanted.length) await operations.fetchWords(operations.blocks);
     if (filter !== this.filter) return;
     this.matches = wanted.length ? new Uint8Array(operations.count).fill(1) : null;
     for (const word of wanted) this.demand(word);
+    this.matchCount = this.matches ? this.matches.reduce((sum, match) => sum + match, 0) : 0;
     this.redraw();
   }
 
   demand(word) {
     const [, letter, number] = /^([np])(\d+)$/.exec(word) || [], byKind = [];
     const column = letter === "n" ? operations.node : operations.process;
-    const named = Number(Object.keys(data.names).find((process) => data.names[process] === word) ||
+    const named = Number(Object.keys(data.names).find((process) => data.names[process].toLowerCase() === word) ||
       Object.keys(data.aliases).find((process) => `p${data.aliases[process]}` === word));
+    const outcome = OUTCOMES.indexOf(word), mentions = (i) => operations.words(i).toLowerCase().includes(word);
     const has = (i) => {
       if (operations.process[i] === named) return true;
       if (letter) return column[i] === Number(number);
-      if (operations.more(i) || operations.markOf.has(i)) return operations.words(i).includes(word);
+      if (outcome >= 0) return operations.outcome[i] === outcome;
+      if (operations.more(i) || operations.markOf.has(i)) return mentions(i);
       const kind = operations.kind[i];
-      return kind in byKind ? byKind[kind] : (byKind[kind] = operations.words(i).includes(word));
+      return kind in byKind ? byKind[kind] : (byKind[kind] = mentions(i));
     };
     for (let i = 0; i < operations.count; i++) if (this.matches[i] && !has(i)) this.matches[i] = 0;
   }
@@ -143,7 +154,7 @@ class View {
     this.setFilter(parameters.get("filter") || "");
     if (from < to && Number.isFinite((to - from) * unit)) this.show(from * unit, to * unit);
     else if (this.chosen >= 0) this.showOperation(this.chosen);
-    else if (operations.marks.length) this.showViolation();
+    else if (operations.marks.length || data.split) this.showViolation();
     else this.show(...this.whole);
   }
 }

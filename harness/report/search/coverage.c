@@ -2,6 +2,7 @@
  * bar is a small SVG. */
 #include <inttypes.h>
 #include <math.h>
+#include <stdlib.h>
 
 #include "harness/judge/assertions.h"
 #include "harness/judge/features/features.h"
@@ -116,7 +117,7 @@ static void append_faults(struct bytes *page, const json_t *summary) {
   else
     html_raw(
         page,
-        "<p class=\"tiles key\"><span class=\"passed\">in a valid run <b>times</b></span>"
+        "<p class=\"tiles key\"><span class=\"passed\">took effect in a valid run</span>"
         "<span class=\"hidden\">only in runs with a finding</span><span class=\"missed\">never took effect</span>"
         "<span class=\"unavailable\">cannot be injected</span></p>\n");
   json_object_foreach(families, family, rows) {
@@ -140,31 +141,42 @@ static void append_faults(struct bytes *page, const json_t *summary) {
 
 /* ---- Situations and settings ---- */
 
+static int by_runs(const void *a, const void *b) {
+  const json_t *one = *(const json_t *const *)a, *other = *(const json_t *const *)b;
+  return COMPARE(document_boolean(one, "reached", false), document_boolean(other, "reached", false)) ?: COMPARE(document_integer(one, "runs_reached", 0), document_integer(other, "runs_reached", 0)) ?: strcmp(document_string(one, "name", ""), document_string(other, "name", ""));
+}
+
+static void append_situation(struct bytes *page, const json_t *row, int64_t runs) {
+  const int64_t reached = document_integer(row, "runs_reached", 0);
+  html_format(page, "<div%s title=\"", document_boolean(row, "reached", false) ? "" : " class=\"missed\"");
+  html_text(page, document_string(row, "description", ""));
+  html_raw(page, "\">");
+  html_element(page, "span", nullptr, document_string(row, "name", "?"));
+  append_bar(page, reached, runs);
+  html_format(page, "<small>%s</small></div>\n", COUNT_TEXT(reached));
+}
+
+/* The rarest come first. */
 static void append_situations(struct bytes *page, const json_t *summary) {
-  const json_t *situations = json_object_get(summary, "situations"), *row;
-  const int64_t runs =
-      (int64_t)fmin(document_number(summary, "seeds", 0) + document_number(summary, "earlier_runs", 0), 1e15);
-  size_t i;
-  if (json_array_size(situations) == 0)
+  const json_t *situations = json_object_get(summary, "situations");
+  const size_t count = json_array_size(situations);
+  const double runs = document_number(summary, "seeds", 0) + document_number(summary, "earlier_runs", 0);
+  if (count == 0)
     return;
-  html_raw(
-      page,
-      "<section id=\"situations\"><h3>Situations, and the runs that reached them</h3>\n<div class=\"bars\">\n");
-  json_array_foreach(situations, i, row) {
-    const int64_t reached = document_integer(row, "runs_reached", 0);
-    html_format(page, "<span%s title=\"", document_boolean(row, "reached", false) ? "" : " class=\"missed\"");
-    html_text(page, document_string(row, "description", ""));
-    html_raw(page, "\">");
-    html_text(page, document_string(row, "name", "?"));
-    html_raw(page, "</span>");
-    append_bar(page, reached, runs);
-    html_format(page, "<small>%s</small>\n", COUNT_TEXT(reached));
-  }
+  const json_t **rows = (const json_t **)xcalloc(count, sizeof *rows);
+  for (size_t i = 0; i < count; i++)
+    rows[i] = json_array_get(situations, i);
+  qsort((void *)rows, count, sizeof *rows, by_runs);
+  html_raw(page,
+           "<section id=\"situations\"><h3>Runs that reached each situation</h3>\n<div class=\"bars\">\n");
+  for (size_t i = 0; i < count; i++)
+    append_situation(page, rows[i], (int64_t)fmax(0, fmin(runs, 1e15)));
   html_raw(page, "</div></section>\n");
+  free((void *)rows);
 }
 
 static void append_settings(struct bytes *page, const json_t *summary) {
-  json_t *rows = search_settings_rows(summary), *row;
+  json_t *rows = search_settings_rows(summary, ", "), *row;
   size_t i;
   if (json_array_size(rows) > 0) {
     html_raw(page, "<h3>Settings</h3>\n<dl class=\"facts\">");
@@ -192,14 +204,13 @@ void search_append_coverage(struct bytes *page, const struct search_view *view) 
   const json_t *summary = view->summary;
   if (document_integer(summary, "seeds", 0) == 0)
     return;
-  html_raw(page, "<h2 id=\"coverage\">Coverage</h2>\n");
+  html_raw(page, "<section id=\"coverage\"><h2>Coverage</h2>\n");
   append_totals(page, summary);
-  html_raw(page, "<div class=\"coverage\">\n");
   append_faults(page, summary);
   append_situations(page, summary);
-  html_raw(page, "</div>\n");
   append_settings(page, summary);
   append_table(page, "Assertions", assertions, ARRAY_SIZE(assertions), assertions_listed(summary));
   append_table(page, "Features", feature_columns, ARRAY_SIZE(feature_columns),
                json_object_get(summary, "features"));
+  html_raw(page, "</section>\n");
 }

@@ -4,6 +4,7 @@
 #include "harness/report/repeat.h"
 #include "harness/report/rounds.h"
 #include "harness/report/search/internal.h"
+#include "harness/store/store.h"
 
 #define MESSAGES_SHOWN_MAX 50
 
@@ -60,16 +61,51 @@ static void append_messages(struct bytes *page, json_t *messages) {
   html_raw(page, "</ul></details>\n");
 }
 
-static void append_commands(struct bytes *page, const json_t *finding) {
+/* Returns the command with the store that now has the run, which the caller frees. A path that needs quotes
+ * may be spelled in several ways, so that stays as it is. */
+static char *relocate(const char *command, const json_t *finding, const char *run) {
+  const char *stored = document_string(finding, "run", "");
+  const size_t old_size = (size_t)(store_run_name(stored) - stored);
+  const bool can_replay = run && directory_holds(run, "schedule.json");
+  if (!can_replay || old_size <= 1 || strcmp(shell_word(stored), stored) != 0 ||
+      strcmp(shell_word(run), run) != 0)
+    return xstrdup(command);
+  struct bytes text = {};
+  for (const char *at = command; *at;) {
+    /* The last slash is optional, because the store itself follows --store. */
+    const bool is_store = at > command && at[-1] == ' ' && strncmp(at, stored, old_size - 1) == 0 &&
+                          strchr("/ ", at[old_size - 1]);
+    if (is_store)
+      bytes_append(&text, run, (size_t)(store_run_name(run) - run - 1));
+    else
+      bytes_append_u8(&text, (uint8_t)*at);
+    at += is_store ? old_size - 1 : 1;
+  }
+  bytes_append_u8(&text, 0);
+  return (char *)text.data;
+}
+
+static void append_command(struct bytes *page, const char *purpose, const char *command,
+                           const json_t *finding, const char *run) {
+  char *moved = command ? relocate(command, finding, run) : nullptr;
+  element_command(page, purpose, moved);
+  free(moved);
+}
+
+static void append_commands(struct bytes *page, const json_t *finding, const char *run) {
   const json_t *replay = json_object_get(finding, "replay"), *again = json_object_get(finding, "command");
-  element_command(page, "To repeat the bug:", json_string_value(replay));
-  if (!again && !json_object_get(finding, "mark"))
-    return;
-  html_raw(page, "<details><summary>More commands</summary>\n");
+  char *shrink = search_shrink_command(finding);
+  struct bytes more = {};
+  append_command(page, "To repeat the bug:", json_string_value(replay), finding, run);
+  append_command(&more, "To shrink its faults:", shrink, finding, run);
+  append_command(&more, "To mark it as known:", document_string(finding, "mark", nullptr), finding, run);
   if (!json_equal(again, replay))
-    element_command(page, "To draw the faults again from the seed:", json_string_value(again));
-  element_command(page, "To mark the finding as known:", document_string(finding, "mark", nullptr));
-  html_raw(page, "</details>\n");
+    append_command(&more, "To draw the faults again from the seed:", json_string_value(again), finding, run);
+  if (more.size > 0)
+    html_format(page, "<details><summary>More commands</summary>\n%.*s</details>\n", (int)more.size,
+                (const char *)more.data);
+  bytes_free(&more);
+  free(shrink);
 }
 
 static void append_finding(struct bytes *page, const struct search_view *view,
@@ -97,7 +133,7 @@ static void append_finding(struct bytes *page, const struct search_view *view,
     html_text(page, document_string(finding, "run", ""));
     html_raw(page, "</p>\n");
   }
-  append_commands(page, finding);
+  append_commands(page, finding, run);
   html_raw(page, "</article>\n");
   free(run);
 }

@@ -62,11 +62,13 @@ int search_page_write(const char *path, const json_t *summary, bool shows_others
  * which is NULL if it does not apply. */
 char *search_faults_text(const json_t *finding);
 char *search_shrunk_text(const json_t *finding);
+/* Likewise, the command that shrinks a finding for which the search had no time */
+char *search_shrink_command(const json_t *finding);
 
 /* Returns an object that maps each reason why faults cannot be injected to their names. */
 json_t *search_unavailable_faults(const json_t *summary);
 
-/* Returns [{"flag": "--nodes", "values": "3 1"}, …]. */
-json_t *search_settings_rows(const json_t *summary);
+/* Returns [{"flag": "--nodes", "values": "3 1"}, …], with the separator between the values. */
+json_t *search_settings_rows(const json_t *summary, const char *separator);
 
 #endif

@@ -33,20 +33,35 @@ static void append_success(struct bytes *text, const json_t *shrunk) {
     bytes_append_format(text, "; how often it recurs was not measured");
 }
 
+static bool can_be_shrunk(const json_t *finding) {
+  return !document_boolean(finding, "known", false) &&
+         json_array_size(json_object_get(finding, "faults")) > 0;
+}
+
+static bool awaits_shrinking(const json_t *finding) {
+  const json_t *shrunk = json_object_get(finding, "shrunk");
+  return can_be_shrunk(finding) && !document_boolean(shrunk, "found", false) &&
+         (document_boolean(shrunk, "out_of_time", true) || document_boolean(shrunk, "interrupted", true));
+}
+
 char *search_shrunk_text(const json_t *finding) {
   const json_t *shrunk = json_object_get(finding, "shrunk");
-  const char *run = document_string(finding, "run", "");
   struct bytes text = {};
-  if (document_boolean(finding, "known", false) || json_array_size(json_object_get(finding, "faults")) == 0)
-    return nullptr;
-  if (document_boolean(shrunk, "found", false))
+  if (document_boolean(shrunk, "found", false) && can_be_shrunk(finding))
     append_success(&text, shrunk);
-  else if (document_boolean(shrunk, "out_of_time", true) || document_boolean(shrunk, "interrupted", true))
-    bytes_append_format(&text, "not yet: assay shrink %s --schedule%s", shell_word(run),
-                        store_flag_of_run(run));
-  else
+  else if (awaits_shrinking(finding))
+    bytes_append_format(&text, "not yet");
+  else if (can_be_shrunk(finding))
     bytes_append_format(&text, "no, it did not recur in %" PRId64 " tries",
                         document_integer(shrunk, "runs", 0));
+  return (char *)text.data;
+}
+
+char *search_shrink_command(const json_t *finding) {
+  const char *run = document_string(finding, "run", "");
+  struct bytes text = {};
+  if (awaits_shrinking(finding))
+    bytes_append_format(&text, "assay shrink %s --schedule%s", shell_word(run), store_flag_of_run(run));
   return (char *)text.data;
 }
 
@@ -65,7 +80,7 @@ json_t *search_unavailable_faults(const json_t *summary) {
   return lacks;
 }
 
-json_t *search_settings_rows(const json_t *summary) {
+json_t *search_settings_rows(const json_t *summary, const char *separator) {
   static const struct table_column flags[] = {
       {"--nodes", "nodes"},  {"--clients", "clients"},
       {"--rate", "rate"},    {"--request-timeout", "request_timeout_ns"},
@@ -76,7 +91,7 @@ json_t *search_settings_rows(const json_t *summary) {
     const bool is_time = strstr(flags[i].member, "_ns") != nullptr;
     struct bytes text = {};
     for (size_t k = 0; k < json_array_size(values); k++)
-      bytes_append_format(&text, "%s%g%s", k > 0 ? " " : "",
+      bytes_append_format(&text, "%s%g%s", k > 0 ? separator : "",
                           json_number_value(json_array_get(values, k)) / (is_time ? 1e9 : 1),
                           is_time ? "s" : "");
     if (text.size > 0)

@@ -43,6 +43,7 @@ static bool next_line(struct line_reader *reader) {
   for (char *zero = reader->line; (zero = memchr(zero, 0, length - (size_t)(zero - reader->line)));)
     *zero = '\x1a'; /* replace NUL with SUB, which is displayed as an escape */
   reader->line[length] = '\0';
+  text_remove_colours(reader->line);
   reader->number += ended || length > 0;
   return ended || length > 0;
 }
@@ -121,7 +122,7 @@ static void append_rows(struct bytes *rows, struct lines *lines, struct line_rea
   while (next_line(reader)) {
     if (reader->number <= 2)
       read_head(lines, reader);
-    if (reader->number < lines->from || !strstr(reader->line, lines->find))
+    if (reader->number < lines->from || !strcasestr(reader->line, lines->find))
       continue;
     if (lines->count == PAGE_LINES) {
       lines->next = reader->number;
@@ -142,7 +143,7 @@ static int64_t last_page(struct line_reader *reader, const char *find) {
   int64_t numbers[PAGE_LINES];
   size_t count = 0;
   while (next_line(reader))
-    if (strstr(reader->line, find))
+    if (strcasestr(reader->line, find))
       numbers[count++ % PAGE_LINES] = reader->number;
   return count > PAGE_LINES ? numbers[count % PAGE_LINES] : 1;
 }

@@ -183,7 +183,9 @@ static void cell(struct bytes *page, const struct list_field *column, const json
 static void append_reasons(struct bytes *lines, const json_t *row) {
   static const char *const members[] = {"sentence", "story", "titles"};
   const json_t *notes = json_object_get(row, "notes");
-  for (size_t i = 0; i < ARRAY_SIZE(members) && !document_is(row, "state", "valid"); i++)
+  /* The titles of a search's findings say more than its sentence, which repeats the columns. */
+  for (size_t i = json_object_get(row, "titles") != NULL;
+       i < ARRAY_SIZE(members) && !document_is(row, "state", "valid"); i++)
     if (document_string(row, members[i], NULL))
       html_element(lines, "div", NULL, document_string(row, members[i], ""));
   for (size_t i = 0; i < json_array_size(notes) && i < NOTES_SHOWN_MAX && is_weak_pass(row); i++)

@@ -8,6 +8,7 @@
 #define EVENTS_TAIL_BYTES (64 << 10)
 #define EVENTS_SHOWN 10
 #define CHART_SECONDS 120
+#define BAND_HEIGHT 14 /* in percent of the chart, with the gap below it */
 
 static void figures(struct bytes *page, const json_t *now) {
   static const char *const counts[] = {"rate", "ok", "fail", "info"};
@@ -26,7 +27,16 @@ static void figures(struct bytes *page, const json_t *now) {
   html_raw(page, "</dl>\n");
 }
 
-/* Appends a chart with one bar per second. Seconds with an active fault have a tinted background. */
+static void append_fault(struct bytes *page, size_t second, const char *faults) {
+  html_format(page,
+              "<rect class=\"faulty\" x=\"%zu\" width=\"1\" height=\"100\"/>"
+              "<rect class=\"band\" x=\"%zu\" width=\"1\" height=\"%d\">",
+              second, second, BAND_HEIGHT - 4);
+  html_element(page, "title", NULL, faults);
+  html_raw(page, "</rect>");
+}
+
+/* Appends a chart with one bar per second. A band above the bars marks the seconds with an active fault. */
 static void chart(struct bytes *page, const json_t *progress) {
   char text[COUNT_TEXT_SIZE];
   const size_t count = json_array_size(progress), first = count > CHART_SECONDS ? count - CHART_SECONDS : 0;
@@ -41,15 +51,16 @@ static void chart(struct bytes *page, const json_t *progress) {
               count > CHART_SECONDS / 2 ? CHART_SECONDS : CHART_SECONDS / 2);
   for (size_t i = first; i < count; i++) {
     const json_t *record = json_array_get(progress, i);
-    const int height = (int)(100 * fmax((double)document_integer(record, "rate", 0), 0) / (double)most);
+    const int height =
+        (int)((100 - BAND_HEIGHT) * fmax((double)document_integer(record, "rate", 0), 0) / (double)most);
     if (*document_string(record, "faults", ""))
-      html_format(page, "<rect class=\"faulty\" x=\"%zu\" width=\"1\" height=\"100\"/>", i - first);
+      append_fault(page, i - first, document_string(record, "faults", ""));
     html_format(page, "<rect class=\"answered\" x=\"%zu.1\" y=\"%d\" width=\".8\" height=\"%d\"/>", i - first,
                 100 - height, height);
   }
   html_format(
       page,
-      "</svg><p class=\"dim\">Operations per second (maximum %s). Tinted periods had an active fault.</p>\n",
+      "</svg><p class=\"dim\">Operations per second (maximum %s). The band at the top marks the faults.</p>\n",
       count_text(most, text));
 }
 

@@ -1,5 +1,5 @@
 /* rows.h: classifies the directories of a store and summarises each as a row, which is a JSON object. All
- * rows have "path", "url", "time" (UTC, ISO 8601) and "state". docs/how-to/inspect-and-reproduce.md describes
+ * rows have "url", "time" (UTC, ISO 8601) and "state". docs/how-to/browse.md describes
  * the other members. */
 #ifndef ASSAY_HARNESS_REPORT_SERVE_ROWS_H
 #define ASSAY_HARNESS_REPORT_SERVE_ROWS_H

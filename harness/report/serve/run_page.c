@@ -164,11 +164,11 @@ void run_page(struct bytes *page, const struct place *run, const json_t *row, co
   section(page, "Operations", summary_operation_columns, ARRAY_SIZE(summary_operation_columns),
           summary_operations(result));
   section(page, "Faults", summary_fault_columns, ARRAY_SIZE(summary_fault_columns), summary_faults(result));
-  findings_append_coverage(page, result);
   html_raw(page, "</div>\n");
   schedule(page, run);
   if (test)
     commands(page, run, test, state);
+  findings_append_coverage(page, result);
   html_raw(page, "<h2 id=\"files\">Logs and files</h2>\n");
   layout_files(page, run, 2);
   layout_live_end(page);

@@ -295,12 +295,10 @@ int serve_command(int argc, char **argv) {
           .program = "assay serve",
           .examples = serve_examples,
           .summary =
-              "Serves a read-only web view of a store: searches and their findings, runs, nightly runs, "
-              "comparisons and failed\n"
-              "seeds. There is no login: anyone who can reach the address can read everything "
-              "(see docs/how-to/inspect-and-reproduce.md for\n"
-              "remote access). Exit codes: 0 stopped by SIGINT or SIGTERM, 3 cannot listen or read the store,\n"
-              "64 usage error.",
+              "Serves a read-only web view of a store: searches and their findings, runs, nightly runs,\n"
+              "comparisons and failed seeds. There is no login: anyone who can reach the address can read\n"
+              "everything (see docs/how-to/browse.md for remote access). Exit codes: 0 stopped by SIGINT or\n"
+              "SIGTERM, 3 cannot listen or read the store, 64 usage error.",
           FLAGS(flags),
           .run = serve,
           .context = &settings},

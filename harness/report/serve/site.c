@@ -17,6 +17,7 @@ extern const unsigned char report_page_css[], report_search_css[], serve_serve_c
 #define HTML "text/html; charset=utf-8"
 #define PLAIN "text/plain; charset=utf-8"
 #define BINARY "application/octet-stream"
+#define REPORT_BYTES_MAX (128u << 20) /* A larger file of that name is not held in memory. */
 
 /* Content security policies. The server's own pages may run only its own script. Files from the store are
  * sandboxed without an origin, so they cannot read anything from the server, and only a report may run its
@@ -196,6 +197,26 @@ static int64_t zero_ns_of(const struct place *root, const struct place *file) {
   return zero_ns;
 }
 
+/* A report is self-contained, and those of older releases are served too, so the server adds the link to its
+ * run. */
+static int answer_report(const struct place *file, struct site_answer *answer, struct error *error) {
+  static const char body[] = "<body>",
+                    link[] = "<p class=\"dim\"><a id=\"back\" href=\"./\">← The page of this run</a></p>";
+  const size_t size = (size_t)file->info.st_size;
+  char *page = (char *)bytes_reserve(&answer->body, size + sizeof link);
+  if (pread(file->fd, page, size, 0) != (ssize_t)size)
+    return not_served(ERR_IO, error);
+  char *start = memmem(page, size, body, strlen(body));
+  answer->body.size = size;
+  if (!start)
+    return 0;
+  start += strlen(body);
+  memmove(start + strlen(link), start, size - (size_t)(start - page));
+  memcpy(start, link, sizeof link - 1);
+  answer->body.size += strlen(link);
+  return 0;
+}
+
 /* Serves a file. `name` is the requested name, which lacks the suffix if the file on disk is compressed. */
 static int answer_file(const struct site_request *request, const struct place *root, struct place *file,
                        const char *name, struct site_answer *answer, struct error *error) {
@@ -221,6 +242,8 @@ static int answer_file(const struct site_request *request, const struct place *r
     answer->download = download_plain(file, error);
     return answer->download ? 0 : error->code;
   }
+  if (is_report && !answer->attachment[0] && (uint64_t)file->info.st_size <= REPORT_BYTES_MAX)
+    return answer_report(file, answer, error);
   answer->fd = fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
   answer->fd_size = (uint64_t)file->info.st_size;
   return answer->fd >= 0 ? 0 : not_served(ERR_IO, error);

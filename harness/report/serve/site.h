@@ -1,4 +1,4 @@
-/* site.h: maps an HTTP request to its response, without any socket I/O. docs/how-to/inspect-and-reproduce.md
+/* site.h: maps an HTTP request to its response, without any socket I/O. docs/how-to/browse.md
  * lists the URLs. */
 #ifndef ASSAY_HARNESS_REPORT_SERVE_SITE_H
 #define ASSAY_HARNESS_REPORT_SERVE_SITE_H

@@ -130,21 +130,10 @@ static void take_record(struct reading *reading, const char *text, const char *n
   json_decref(record);
 }
 
-/* A terminal shows no such sequence, so a pattern that was copied from one lacks them. */
-static void remove_colours(char *line) {
-  char *to = strchr(line, '\033');
-  for (const char *at = to; at && (*to = *at);) {
-    const size_t size = at[0] == '\033' && at[1] == '[' ? 2 + strspn(at + 2, "0123456789;:") : 0;
-    const bool is_colour = size > 0 && at[size] == 'm';
-    at += is_colour ? size + 1 : 1;
-    to += !is_colour;
-  }
-}
-
 static void match_patterns(struct reading *reading, char *line, const char *node, struct log_clock *clock,
                            int64_t offset) {
   const struct system_description *system = reading->search->system;
-  remove_colours(line);
+  text_remove_colours(line);
   for (size_t i = 0; i < system->log_assertion_count; i++) {
     if (regexec(&reading->patterns[i], line, 0, NULL, 0) != 0)
       continue;

@@ -107,16 +107,6 @@ void dated_log_seek(struct dated_log *log, int64_t time_ns) {
     dated_log_next(log, &(struct log_line){});
 }
 
-/* Returns the size of the escape sequence that sets a colour at the start of the text, or 0. */
-static size_t colour_size(const char *text, size_t size) {
-  if (size < 3 || text[0] != '\033' || text[1] != '[')
-    return 0;
-  size_t end = 2;
-  while (end < size && ((text[end] >= '0' && text[end] <= '9') || text[end] == ';'))
-    end++;
-  return end < size && text[end] == 'm' ? end + 1 : 0;
-}
-
 void dated_log_quote(struct dated_log *log, const struct log_line *line, struct bytes *text) {
   assert(line->offset >= log->start &&
          (size_t)(line->offset - log->start) + line->raw.size <= log->chunk.size);
@@ -128,7 +118,7 @@ void dated_log_quote(struct dated_log *log, const struct log_line *line, struct 
   bytes_clear(text);
   char *out = (char *)bytes_reserve(text, line->raw.size + 1);
   for (size_t at = 0, colour; at < line->raw.size; at += colour ?: 1) {
-    colour = colour_size(masked + at, line->raw.size - at);
+    colour = text_colour_size(text_make(masked + at, line->raw.size - at));
     const bool is_blank = masked[at] == '\0' || masked[at] == '\t' || masked[at] == '\r';
     if (colour == 0)
       out[text->size++] = is_blank ? ' ' : masked[at];
