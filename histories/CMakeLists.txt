@@ -16,6 +16,7 @@ foreach(name roundtrip read recorders times quick foreign literal forms envelope
   assay_test(histories-${name} test/${name}_test.c test/random_history.c LINK assay-histories)
 endforeach()
 assay_test(histories-canonical test/canonical_test.c LINK assay-histories)
+assay_test(histories-omissions test/omissions_test.c LINK assay-histories)
 assay_test(histories-parts test/parts_test.c test/random_history.c LINK assay-histories THREADS)
 foreach(name history history-file)
   assay_fuzz(${name} test/saved.c LINK assay-histories)

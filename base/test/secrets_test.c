@@ -204,6 +204,11 @@ Test(secrets, a_secret_that_begins_like_an_escape_leaves_it_valid) {
   expect("\\n~ightly1~ \\\\~nightly1~ \\u00e9~a1b2~", MASK_DATA, IN_LOG);
 }
 
+Test(secrets, a_secret_is_masked_as_a_page_spells_it) {
+  secrets_add_variable(&secrets, text_of("DB_PASSWORD"), text_of("k7<p&w\"z9"));
+  expect("<p>~k7&lt;p&amp;w&quot;z9~</p>", MASK_DATA, IN_LOG);
+}
+
 Test(secrets, a_stack_trace_does_not_mask_the_code_that_it_quotes) {
   static const char code[] = "connect(password=os.environ['A'], passwd=self.word, secret=read_it(1))";
   secrets_add_logged(&secrets, text_of(code), IN_LOG);

@@ -120,6 +120,7 @@ assay_script_test(e2e-files-shared_journal LABELS e2e
   COMMAND ${CMAKE_SOURCE_DIR}/master/zookeeper/test/with_zookeeper.sh ${ASSAY_TSAN} ${CMAKE_CURRENT_SOURCE_DIR}/e2e/files_test.sh)
 if(NOT ASSAY_TSAN) # The thread sanitizer does not see jansson's reference counts.
   assay_script_test(e2e-serve COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/serve/http_test.py LABELS e2e)
+  assay_script_test(e2e-serve-searches COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/serve/searches_test.py LABELS e2e)
 endif()
 
 # Measures the longest time without a response, for ci/tools/acceptance failover.

@@ -241,9 +241,8 @@ Test(explanation, a_write_whose_log_index_a_later_primary_reused_is_lost) {
       {true, 4700, 4740, 1, 3, 70}, {true, 5200, 5210, 2, 4, 69}, {false, 6500, 6510, 2, 4, 80}};
   expect(
       explain(&fixture, operations, 3), "lost-write",
-      "lost write: n1, killed and down since 4.750 s (kill-primary), had answered [1] at 4.740 s as primary "
-      "of term 3 with log index 70; n2, primary of term 4 since 5.100 s, wrote its own entries from index 69 "
-      "on");
+      "lost write: n1 had answered [1] at 4.740 s as primary of term 3 with log index 70, and was killed and down "
+      "from 4.750 s on (kill-primary); n2, primary of term 4 since 5.100 s, wrote its own entries from index 69 on");
   operations[1].commit = 71;
   json_t *explanation = explain(&fixture, operations, 3);
   cr_expect_str_eq(document_string(explanation, "kind", ""), "other",

@@ -56,11 +56,15 @@ static bool take(void *context, const struct logs_row *row) {
   return true;
 }
 
-/* The violation is a read of the key k0-7 at 50 s. */
+/* The violation is a read of the key k0-7 at 50 s, which misses a write at 20 s. */
 static struct printed merge(struct logs_request request) {
   struct history *example = history_new();
+  const struct arguments write = {
+      .kind = OPERATION_CALL, .function = TEXT("write"), .key = TEXT("\"k0-7\""), .value = TEXT("1")};
+  history_complete(example, history_invoke(example, 0, 0, &write, ZERO_NS + 20 * NS_PER_S), OUTCOME_OK,
+                   &(struct answer){}, ZERO_NS + 20 * NS_PER_S + 1);
   const struct arguments call = {.kind = OPERATION_CALL, .function = TEXT("read"), .key = TEXT("\"k0-7\"")};
-  history_complete(example, history_invoke(example, 0, 0, &call, ZERO_NS + 50 * NS_PER_S), OUTCOME_OK,
+  history_complete(example, history_invoke(example, 0, 2, &call, ZERO_NS + 50 * NS_PER_S), OUTCOME_OK,
                    &(struct answer){}, ZERO_NS + 50 * NS_PER_S + 1);
   json_t *result = json_pack("{s:s, s:s}", "verdict", "invalid", "violation", "history");
   const struct timeline timeline = {.load_began_ns = ZERO_NS, .drained_ns = ZERO_NS + 60 * NS_PER_S};
@@ -96,9 +100,22 @@ Test(logs, a_flood_hides_neither_a_key_nor_a_rare_line_and_every_line_is_counted
   cr_expect(has(&printed, "n1 applied k0-7 at") && has(&printed, "n2 applied k0-7 at"));
   cr_expect(has(&printed, "n2 restored a snapshot\n"));
   cr_expect(has(&printed, "n2 password=X") && !has(&printed, "secret-word"), "%s", printed.text.data);
-  cr_expect(has(&printed, "[1] done: read on \"k0-7\""));
+  cr_expect(has(&printed, "[2] done: read on \"k0-7\""));
   cr_expect_lt(printed.lines, 50);
   cr_expect_eq(printed.lines + printed.omitted, total);
+  bytes_free(&printed.text);
+}
+
+Test(logs, a_busy_key_keeps_the_line_of_the_write_that_was_missed) {
+  struct made_run run = {};
+  for (int ms = 10; ms <= 60000; ms += 10) {
+    bytes_append_format(&run.logs[0], "put k0-7 at %d ms\n", ms);
+    note_sizes(&run, ms);
+  }
+  store(&run);
+  struct printed printed = merge((struct logs_request){});
+  cr_expect(has(&printed, "put k0-7 at 20000 ms") && has(&printed, "put k0-7 at 50000 ms"));
+  cr_expect(!has(&printed, "put k0-7 at 35000 ms"));
   bytes_free(&printed.text);
 }
 

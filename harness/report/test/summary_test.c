@@ -62,3 +62,9 @@ Test(summary, has_no_negative_times) {
   cr_expect_str_eq(explanation_time_cell(-NS_PER_S, time), "start-up");
   cr_expect_str_eq(explanation_time(-1, time), "0.000 s");
 }
+
+Test(summary, does_not_blame_a_fault_for_a_crash_at_start_up) {
+  json_t *changes = json_pack("{s:{s:i, s:i, s:[{s:s, s:b}]}}", "crashes", "count", 1, "without_fault", 0,
+                              "nodes", "node", "n1", "at_start", true);
+  cr_expect(strstr(summarise(changes, true), "crashes 1 in all: 1 at start-up\n"), "%s", text);
+}

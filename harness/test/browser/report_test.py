@@ -294,6 +294,28 @@ class Report(browser.Test):
                 self.browser.find("#whole").click()
                 self.assertEqual(len(self.table()), self.browser.run("return data.total"))
 
+    def test_filter_ignores_case_and_knows_outcomes(self):
+        lines, _ = split_brain()
+        lines[20].update(type="info", value=None)
+        self.open(self.report(self.write("h.jsonl", lines)), "#from=0&to=9")
+        for words, wanted in (("info", "1 of 1"), ("EXISTS N1", "1 of 1"), ("ok Mkdir", "798 of 798"), ("absent", "No operation")):
+            self.browser.run("view.setFilter(arguments[0])", words)
+            self.browser.wait(lambda: self.browser.text("#matches").startswith(wanted), f"{wanted} for {words}")
+
+    def test_opens_on_the_split_brain(self):
+        lines, events = split_brain()
+        self.write("run/events.jsonl", events)
+        self.open(self.report(self.write("run/history.jsonl", lines)))
+        self.assertIn("split brain: n1 and n2", self.painted())
+
+    def test_small_examples_are_readable(self):
+        examples = os.path.join(os.environ["ASSAY_SOURCE"], "histories/examples")
+        self.open(self.report(os.path.join(examples, "write-skew.edn")))
+        self.assertIn('read "x" = […]', self.browser.text("#cycle"))
+        self.assertNotIn("= []", self.browser.text("body"))
+        self.open(self.report(os.path.join(examples, "fs-lost-file.jsonl")))
+        self.assertIn("100 ns", self.painted())
+
     def test_a_history_without_times_counts_events(self):
         self.open(self.report(self.write("h.jsonl", [{"type": "invoke", "process": 0, "f": "read"},
                                                      {"type": "ok", "process": 0, "f": "read", "value": 9}])))

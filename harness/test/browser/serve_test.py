@@ -80,6 +80,10 @@ class Serve(browser.Test):
         self.follow_live("a[href='report.html']")
         self.browser.find("canvas")  # The report's script runs.
         self.assertEqual(self.browser.run("return window.origin"), "null")  # The sandbox gives the report an opaque origin.
+        downloads = self.scratch / "downloads"
+        self.browser.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(downloads)})
+        self.browser.find("a[href^='history.jsonl']").click()
+        self.browser.wait(lambda: list(downloads.glob("history.jsonl*")), "the download of the history")
 
     def test_untrusted_text_is_escaped(self):
         self.serve()

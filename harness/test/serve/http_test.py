@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -41,6 +42,10 @@ class Serve(unittest.TestCase):
                          [self.url, "valid", "assay", 3, 2377, 237])
         self.assertIn("kill-primary", self.server.get(self.url).text)
         self.assertIn("sandbox allow-scripts", self.server.get(self.url + "report.html").headers["Content-Security-Policy"])
+        report = self.server.get(self.url + "report.html?download").body
+        self.assertEqual(report, (self.run_directory / "report.html").read_bytes())
+        self.assertEqual(re.sub(b'<p class="dim"><a id="back".*?</p>', b"", self.server.get(self.url + "report.html").body), report)
+        self.assertIn('id="back"', self.server.get(self.url + "report.html").text)
         log = self.server.get(self.url + "nodes/n1/log")
         self.assertEqual(log.body, (self.run_directory / "nodes/n1/log").read_bytes())
         self.assertEqual([log.headers["Content-Type"], log.headers["X-Content-Type-Options"]],

@@ -55,6 +55,23 @@ def make_run(directory, verdict="valid", day=1, operations=1000, fault="kill", *
     return directory
 
 
+def finding(name, *kinds, **members):
+    return {"class": name, "faults": kinds, "title": f"{name} ({', '.join(kinds) or 'no fault'})", "known": False, "count": 1,
+            "sentence": "It broke.", "shrunk": {"found": True, "out_of_time": False}, **members}
+
+
+def make_search(store, day, name="db", **members):
+    """Writes the summary of a search that began on a day of January, and returns its path."""
+    path = store / f"searches/search-{name}-202601{day:02}T000000Z.json"
+    is_invalid = any(not one["known"] for one in members.get("findings", []))
+    write(path, {"verdict": "invalid" if is_invalid else "valid", "sentence": "It ended. That is all.", "search": 1, "seeds": 2,
+                 "valid": 2, "name": name, "began": f"2026-01-{day:02}T00:00:00Z", "file": str(path), "findings": [],
+                 "tested": {"system": name, "version": f"1.{day}"}, "runs": [{"seed": 1, "verdict": "valid", "run": ""}],
+                 "faults": [{"name": "kill-one", "count": 2, "in_valid_runs": 2}], "settings": {"nodes": [3]},
+                 "situations": [{"name": "read", "reached": True, "runs_reached": 2}], **members})
+    return path
+
+
 def unpack_released(store):
     """Unpacks the run that release 6991645 stored, and returns its URL path."""
     store.mkdir(parents=True, exist_ok=True)

@@ -141,6 +141,28 @@ Test(causes, two_nodes_that_claim_the_role_and_serve_are_a_split_brain) {
   free(page);
 }
 
+Test(causes, the_picture_has_a_primary_from_its_first_write_and_not_from_the_next_poll) {
+  begin("partition-primary");
+  role(0, 1, "primary");
+  role(3500, 2, "primary");
+  role(6000, 1, "standby");
+  load(0, 1900, "ynn");
+  write_at(1950, 1, 1, 1);
+  load(2000, 3000, "ynn");
+  load(3000, 3100, "yyn");
+  read_at(3100, 2, 1, 0);
+  read_at(3110, 1, 1, 1);
+  load(3120, 4200, "yyn");
+  begins(headline(), "Split brain: n1 and n2");
+  has(diagnosis(),
+      "after n1 had answered [1] (write 1 on 1 -> ok 1) at 1.951 s, and was under partition-primary from 2.000 s on");
+  char *page = scratch_read("report.html");
+  has(page, "\"split\":{\"from\":3020000000,");
+  has(page, "{\"from\":3020000000,\"node\":2,");
+  has(page, "This run has no logs of its nodes.");
+  free(page);
+}
+
 Test(causes, a_deposed_leader_that_serves_nothing_is_no_split_brain) {
   two_claims();
   load(3000, 4200, "nyy");
