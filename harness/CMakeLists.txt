@@ -49,7 +49,7 @@ harness_sources(store/timeline groups.c leaderships.c timeline.c)
 harness_sources(check check_flags.c checked.c explanation.c explanation_events.c explanation_text.c focus.c follow.c keys.c
   lenient_model.c model_process.c outcomes.c recheck.c rules.c run_model.c user_program.c split_brain.c)
 harness_sources(check/losses extent.c gaps.c ledger.c lists.c losses.c marked.c part.c paths.c)
-harness_sources(judge assertions.c bounds.c class.c errors.c evidence.c recurrence.c statistics.c)
+harness_sources(judge assertions.c bounds.c class.c errors.c evidence.c kinds.c recurrence.c statistics.c)
 harness_sources(judge/divergence differences.c divergence.c text.c touches.c)
 harness_sources(judge/features features.c mounts.c violations.c)
 harness_sources(judge/places coverage.c suspects.c)
@@ -57,7 +57,7 @@ harness_sources(judge/situations admin.c asserted.c chosen.c faults.c load.c rec
 harness_sources(judge/verdict assertions.c client_exits.c disk_limits.c crashes.c credentials.c effects.c fast_time.c files.c findings.c
   history.c images.c judgement.c locks.c members.c mounts.c reader.c remarks.c requested.c result.c strength.c upgrade.c verdict.c)
 harness_sources(report elements.c findings.c history_page.c page.c repeat.c report.c rounds.c summary.c)
-harness_sources(report/search coverage.c findings.c gaps.c history.c links.c occurrences.c page.c row.c words.c)
+harness_sources(report/search coverage.c findings.c gaps.c history.c limits.c links.c occurrences.c page.c row.c words.c)
 harness_sources(report/logs events.c merged.c moments.c section.c selection.c)
 harness_sources(report/history aliases.c blocks.c circumstances.c counterexample.c cycle.c explorer.c lifelines.c order.c split.c)
 harness_sources(report/pack pack.c pack_list.c pack_readme.c pack_report.c)
@@ -76,7 +76,7 @@ harness_sources(campaign rerun.c series.c)
 harness_sources(campaign/jobs capacity.c folder.c jobs.c overload.c)
 harness_sources(campaign/replay confirm.c fault_search.c recipe.c replay.c shrink_schedule.c tries.c violation_time.c)
 harness_sources(campaign/search/rounds combinations.c coverage.c plans.c runs.c space.c)
-harness_sources(campaign/search control.c earlier.c episodes.c findings.c gaps.c identity.c kinds.c known.c merge.c pacing.c pool.c
+harness_sources(campaign/search control.c earlier.c episodes.c findings.c gaps.c identity.c known.c merge.c pacing.c pool.c
   episode_faults.c fast_runs.c report.c rarities.c rotation.c runs.c search.c speeds.c strategy.c summary.c turns.c variations.c
   violations.c)
 harness_sources(master masters.c)

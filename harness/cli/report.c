@@ -78,10 +78,11 @@ static int report_run(struct report_settings *settings, const char *run, struct 
 
 static int report_search(const struct report_settings *settings, const json_t *summary, struct error *error) {
   char *page = settings->output ? xstrdup(settings->output) : searches_path_with(settings->of, ".html");
-  const int status = file_is_same(page, settings->of)
-                         ? error_set(error, ERR_BAD_INPUT,
-                                     "--output would replace the summary %s: choose another file", page)
-                         : search_page_write(settings->of, summary, true, page, error);
+  const int status =
+      file_is_same(page, settings->of)
+          ? error_set(error, ERR_BAD_INPUT, "--output would replace the summary %s: choose another file",
+                      page)
+          : search_page_write(settings->of, summary, searches_is_running(settings->of), page, error);
   if (status == 0 && settings->json)
     document_print(
         json_pack("{s:o, s:o}", "search", document_text(settings->of), "report", document_text(page)));

@@ -16,7 +16,7 @@ static int dispatch(const struct settings *settings, int argc, char **argv) {
     return EXIT_USAGE;
   }
   if (settings->search_ns > 0)
-    return search_for_findings(settings);
+    return search_for_findings(settings, argc, argv);
   if (settings->seeds)
     return series_run(settings);
   if (settings->delegated && settings->junit)

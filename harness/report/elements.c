@@ -29,6 +29,16 @@ void element_state(struct bytes *page, const char *state) {
   html_raw(page, "</span>");
 }
 
+bool element_is_weak_pass(const json_t *row) {
+  return document_is(row, "state", "valid") && json_array_size(json_object_get(row, "notes")) > 0;
+}
+
+void element_state_of_row(struct bytes *page, const json_t *row) {
+  element_state(page, document_string(row, "state", "?"));
+  if (element_is_weak_pass(row))
+    html_raw(page, " <span class=\"state odd\" title=\"a note limits this pass\">note</span>");
+}
+
 void element_fact(struct bytes *page, const char *name, const char *text) {
   if (!text || !*text)
     return;

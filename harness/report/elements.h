@@ -14,6 +14,10 @@ void url_append(struct bytes *out, const char *text);
 const char *element_colour(const char *state);
 void element_state(struct bytes *page, const char *state);
 
+/* Returns true for a valid row that has "notes". element_state_of_row() marks its state with "note". */
+bool element_is_weak_pass(const json_t *row);
+void element_state_of_row(struct bytes *page, const json_t *row);
+
 /* Appends one labelled figure inside a <dl class="facts">. Does nothing if `text` is NULL or "". */
 void element_fact(struct bytes *page, const char *name, const char *text);
 

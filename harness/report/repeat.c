@@ -43,7 +43,7 @@ void repeat_append_faults(struct bytes *page, const json_t *schedule) {
     html_format(page, "<p class=\"dim\">… and %zu more.</p>\n", count - FAULTS_SHOWN_MAX);
 }
 
-static void append_replays(struct bytes *page, const char *run) {
+void repeat_append_replays(struct bytes *page, const char *run) {
   struct bytes line = {};
   char *shrunk = path_join(run, SHRUNK_SCHEDULE);
   bytes_append_format(&line, "assay replay %s%s", shell_word(run), store_flag_of_run(run));
@@ -59,7 +59,7 @@ void repeat_append_commands(struct bytes *page, const char *run, const json_t *t
   const bool has_schedule = directory_holds(run, "schedule.json");
   html_raw(page, "<h2 id=\"again\">Run it again</h2>\n");
   if (has_schedule)
-    append_replays(page, run);
+    repeat_append_replays(page, run);
   element_command(page, has_schedule ? "To draw the faults again from the seed:" : "The command of this run:",
                   document_string(test, "command", nullptr));
 }

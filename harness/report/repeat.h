@@ -9,8 +9,11 @@
 /* Appends a table with the first faults of a recorded or shrunk schedule. */
 void repeat_append_faults(struct bytes *page, const json_t *schedule);
 
-/* Appends the section with the commands that replay the run in the directory `run`, and that draw its faults
- * again. `test` is its test.json. */
+/* Appends the commands that replay the run in the directory `run`. */
+void repeat_append_replays(struct bytes *page, const char *run);
+
+/* Appends the section with those commands, and the one that draws the faults again. `test` is its test.json.
+ */
 void repeat_append_commands(struct bytes *page, const char *run, const json_t *test);
 
 #endif

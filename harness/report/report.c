@@ -177,7 +177,10 @@ static void append_parameters(struct bytes *page, const struct material *materia
   if (json_object_size(material->test) == 0)
     return;
   repeat_append_commands(page, material->run, material->test);
-  html_raw(page, "<details><summary>All parameters</summary>\n<table>\n");
+  html_raw(
+      page,
+      "<p class=\"dim\">If the run has been moved or unpacked, name the directory of this page instead.</p>\n"
+      "<details><summary>All parameters</summary>\n<table>\n");
   const char *name;
   json_t *value;
   json_object_foreach(material->test, name, value) {

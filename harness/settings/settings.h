@@ -200,6 +200,8 @@ struct words settings_arguments(const struct settings *settings);
 /* Returns the shell command that reproduces the run: the program as it was invoked, the seed, and the flags
  * that differ from their defaults. The caller frees it. */
 char *settings_command(const struct settings *settings);
+/* Likewise for the arguments as the user gave them, which begin with "run". */
+char *settings_given_command(const struct settings *settings, int argc, char *const *argv);
 
 /* Returns ERR_BAD_INPUT if there is no workload with that name, or if `leave_out` does not suit it. `system`
  * may be NULL for the reference master. */

@@ -80,10 +80,8 @@ static bool holds_secret(const char *name) {
   return found;
 }
 
-char *settings_command(const struct settings *s) {
-  struct settings fresh = *s;
-  fresh.places = NULL; /* A search goes on changing that file, to avoid what the command should show. */
-  struct words words = settings_arguments(&fresh);
+/* Takes ownership of the words, of which the first stands for the program. */
+static char *command_of(const struct settings *s, struct words words) {
   struct bytes out = {0};
   const struct words *variables = &s->cluster.system->variables;
   for (size_t i = 0; i < variables->count; i++) {
@@ -106,6 +104,20 @@ char *settings_command(const struct settings *s) {
   words_free(&words);
   bytes_append_u8(&out, 0);
   return (char *)out.data;
+}
+
+char *settings_command(const struct settings *s) {
+  struct settings fresh = *s;
+  fresh.places = NULL; /* A search goes on changing that file, to avoid what the command should show. */
+  return command_of(s, settings_arguments(&fresh));
+}
+
+char *settings_given_command(const struct settings *s, int argc, char *const *argv) {
+  struct words words = {0};
+  words_add(&words, "assay");
+  for (int i = 0; i < argc; i++)
+    words_add(&words, "%s", argv[i]);
+  return command_of(s, words);
 }
 
 /* -- Settings as JSON ------------------------------------------------------------------------------------ */

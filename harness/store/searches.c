@@ -152,6 +152,9 @@ bool searches_is_summary(const char *path) {
   static const char *const members[] = {"findings", "faults", nullptr};
   struct bytes text = {};
   json_t *excerpt = nullptr;
+  /* A damaged summary must not pass for a history. */
+  if (searches_is_summary_name(basename(path)) && searches_time_of_name(path) >= 0)
+    return true;
   if (fnmatch("*.json", path, 0) == 0 && excerpt_read(path, SUMMARY_BYTES_MAX, members, &text))
     excerpt = json_loadb((const char *)text.data, text.size, 0, nullptr);
   const bool is_summary = has_lists(excerpt);

@@ -1,6 +1,6 @@
 #include "harness/campaign/search/episode_faults.h"
 
-#include "harness/campaign/search/kinds.h"
+#include "harness/judge/kinds.h"
 
 bool episode_suits_one_node(const struct pool_fault *entry) {
   return pool_is_usable(entry) && (entry->fault->aim == aim_at_all || entry->fault->kind == FAULT_UPGRADE);

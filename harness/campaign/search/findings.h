@@ -6,8 +6,8 @@
 #ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_FINDINGS_H
 #define ASSAY_HARNESS_CAMPAIGN_SEARCH_FINDINGS_H
 
-#include "harness/campaign/search/kinds.h"
 #include "harness/judge/class.h"
+#include "harness/judge/kinds.h"
 #include "harness/judge/places/places.h"
 #include "harness/store/logs/message.h"
 

@@ -17,6 +17,7 @@ struct search {
   struct findings findings;
   char *known_directory; /* NULL if the system has no folder of the user's, and --known was not given */
   char *summary_path;
+  char *command; /* NULL for a merge */
   int64_t began_ns, began_wall_ns, shrinking_ns;
   int64_t runs_ns, load_ns; /* The sums over all runs and trials, and over their loads under faults */
   int64_t held_ns;          /* The time for which runs went on to wait for a failover */

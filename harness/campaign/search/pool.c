@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "harness/campaign/search/kinds.h"
 #include "harness/cluster/nemesis/availability.h"
 #include "harness/common/document.h"
+#include "harness/judge/kinds.h"
 #include "harness/settings/asked.h"
 
 bool pool_is_allowed(const struct pool_fault *entry) {

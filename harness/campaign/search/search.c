@@ -137,14 +137,16 @@ void search_end(struct search *search) {
   bytes_free(&search->places_path);
   free(search->known_directory);
   free(search->summary_path);
+  free(search->command);
   free(search->guidance);
 }
 
-int search_for_findings(const struct settings *settings) {
+int search_for_findings(const struct settings *settings, int argc, char *const *argv) {
   assert(settings->search_ns > 0 && !settings->delegated);
   struct search search;
   struct error error = {0};
   search_begin(&search, settings);
+  search.command = settings_given_command(settings, argc, argv);
   int exit_code = load_known(&search, &error);
   if (exit_code == 0)
     search.tested = identity_of(settings, search.known_directory);

@@ -6,7 +6,7 @@
 #include "harness/settings/settings.h"
 
 /* Returns the exit code, which is 1 only for a finding that is not marked as known. */
-int search_for_findings(const struct settings *settings);
+int search_for_findings(const struct settings *settings, int argc, char *const *argv);
 
 struct merge_settings {
   char *const *paths; /* Of summaries and stores */

@@ -6,9 +6,9 @@
 #include <sys/param.h>
 
 #include "harness/campaign/search/episode_faults.h"
-#include "harness/campaign/search/kinds.h"
 #include "harness/campaign/search/strategy_parts.h"
 #include "harness/common/document.h"
+#include "harness/judge/kinds.h"
 #include "harness/judge/situations/situations.h"
 #include "nemesis/schedule/schedule.h"
 

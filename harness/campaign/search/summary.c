@@ -484,7 +484,9 @@ json_t *search_summary(const struct search *search) {
   json_object_set_new(summary, "name", document_text(search->settings->name));
   json_object_set_new(summary, "began", document_time(search->began_wall_ns / NS_PER_S));
   if (!search->is_merged)
-    json_object_set_new(summary, "budget_seconds", json_real((double)search->settings->search_ns / 1e9));
+    json_object_update_new(summary, json_pack("{s:f, s:o}", "budget_seconds",
+                                              (double)search->settings->search_ns / 1e9, "command",
+                                              document_text(search->command)));
   add_state(search, doubt, summary);
   return summary;
 }
@@ -494,7 +496,7 @@ json_t *search_summary(const struct search *search) {
 void search_write_page(const struct search *search, const json_t *summary, bool is_last) {
   struct error error = {0};
   char *path = searches_path_with(search->summary_path, ".html");
-  if (search_page_write(search->summary_path, summary, is_last, path, &error) != 0)
+  if (search_page_write(search->summary_path, summary, !is_last, path, &error) != 0)
     fprintf(stderr, "assay %s: warning: %s\n", search->is_merged ? "merge" : "run", error.message);
   free(path);
 }

@@ -6,8 +6,8 @@
 #ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_TURNS_H
 #define ASSAY_HARNESS_CAMPAIGN_SEARCH_TURNS_H
 
-#include "harness/campaign/search/kinds.h"
 #include "harness/campaign/search/pool.h"
+#include "harness/judge/kinds.h"
 
 #define TURN_TRIES 2
 #define NAMES_MAX_SHARED 64 /* The bits of `named_by` */

@@ -117,7 +117,7 @@ static void append_faults(struct bytes *page, const json_t *summary) {
   else
     html_raw(
         page,
-        "<p class=\"tiles key\"><span class=\"passed\">took effect in a valid run</span>"
+        "<p class=\"tiles key\"><small>Key:</small><span class=\"passed\">took effect in a valid run</span>"
         "<span class=\"hidden\">only in runs with a finding</span><span class=\"missed\">never took effect</span>"
         "<span class=\"unavailable\">cannot be injected</span></p>\n");
   json_object_foreach(families, family, rows) {
@@ -126,7 +126,7 @@ static void append_faults(struct bytes *page, const json_t *summary) {
     html_raw(page, "</div></div>\n");
   }
   if (*document_string(summary, "faults_excluded", "")) {
-    html_raw(page, "<p class=\"dim\">Not selected: ");
+    html_raw(page, "<p class=\"dim\">Faults and families that were not selected: ");
     for (const char *at = document_string(summary, "faults_excluded", ""); *at;) {
       const size_t size = strcspn(at, ",");
       bytes_append_markup(page, at, size, MARKUP_HTML);

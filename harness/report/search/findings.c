@@ -61,27 +61,48 @@ static void append_messages(struct bytes *page, json_t *messages) {
   html_raw(page, "</ul></details>\n");
 }
 
-/* Returns the command with the store that now has the run, which the caller frees. A path that needs quotes
- * may be spelled in several ways, so that stays as it is. */
+/* If the text begins with the shell word for the path `from`, appends that for `to` and returns the size of
+ * the former. */
+static size_t replace_word(struct bytes *out, const char *text, const char *from, const char *to) {
+  const char *word = shell_word(from);
+  const size_t size = strlen(word);
+  if (strncmp(text, word, size) != 0 || (text[size] != ' ' && text[size] != '\0'))
+    return 0;
+  bytes_append_shell_word(out, to);
+  return size;
+}
+
+static void add_move(struct words *from, struct words *to, const char *file, const char *run) {
+  if (!file)
+    return;
+  words_add(from, "%s", file);
+  words_add(to, "%s/%s", run, basename(file));
+}
+
+/* Returns the command with the paths that the run and its store have now, which the caller frees. */
 static char *relocate(const char *command, const json_t *finding, const char *run) {
   const char *stored = document_string(finding, "run", "");
-  const size_t old_size = (size_t)(store_run_name(stored) - stored);
-  const bool can_replay = run && directory_holds(run, "schedule.json");
-  if (!can_replay || old_size <= 1 || strcmp(shell_word(stored), stored) != 0 ||
-      strcmp(shell_word(run), run) != 0)
+  if (!run || !directory_holds(run, "schedule.json") || store_run_name(stored) == stored)
     return xstrdup(command);
+  struct words from = {}, to = {};
   struct bytes text = {};
+  words_add(&from, "%s", stored);
+  words_add(&to, "%s", run);
+  words_add(&from, "%.*s", (int)(store_run_name(stored) - stored - 1), stored);
+  words_add(&to, "%.*s", (int)(store_run_name(run) - run - 1), run);
+  add_move(&from, &to, document_string(json_object_get(finding, "shrunk"), "schedule", nullptr), run);
+  add_move(&from, &to, document_string(finding, "file", nullptr), run);
   for (const char *at = command; *at;) {
-    /* The last slash is optional, because the store itself follows --store. */
-    const bool is_store = at > command && at[-1] == ' ' && strncmp(at, stored, old_size - 1) == 0 &&
-                          strchr("/ ", at[old_size - 1]);
-    if (is_store)
-      bytes_append(&text, run, (size_t)(store_run_name(run) - run - 1));
-    else
+    size_t size = 0;
+    for (size_t i = 0; i < from.count && size == 0 && at > command && at[-1] == ' '; i++)
+      size = replace_word(&text, at, from.items[i], to.items[i]);
+    if (size == 0)
       bytes_append_u8(&text, (uint8_t)*at);
-    at += is_store ? old_size - 1 : 1;
+    at += size ?: 1;
   }
   bytes_append_u8(&text, 0);
+  words_free(&to);
+  words_free(&from);
   return (char *)text.data;
 }
 
@@ -97,6 +118,9 @@ static void append_commands(struct bytes *page, const json_t *finding, const cha
   char *shrink = search_shrink_command(finding);
   struct bytes more = {};
   append_command(page, "To repeat the bug:", json_string_value(replay), finding, run);
+  if (!replay && run &&
+      directory_holds(run, "schedule.json")) /* A known finding has no command of its own. */
+    repeat_append_replays(page, run);
   append_command(&more, "To shrink its faults:", shrink, finding, run);
   append_command(&more, "To mark it as known:", document_string(finding, "mark", nullptr), finding, run);
   if (!json_equal(again, replay))
@@ -138,26 +162,35 @@ static void append_finding(struct bytes *page, const struct search_view *view,
   free(run);
 }
 
+/* Takes ownership of the titles. */
+static void append_titles(struct bytes *page, json_t *titles, const char *what) {
+  if (json_array_size(titles) > 0) {
+    html_format(page, "<details><summary>%s %s</summary>",
+                quantity_of((int64_t)json_array_size(titles), "known finding").text, what);
+    append_lines(page, titles);
+    html_raw(page, "</details>\n");
+  }
+  json_decref(titles);
+}
+
 /* The summary has the new findings first. */
 void search_append_findings(struct bytes *page, const struct search_view *view,
                             const struct search_occurrences *occurrences) {
-  json_t *absent = json_array(), *finding;
+  json_t *absent = json_array(), *untested = json_array(), *finding;
   const char *heading = "<h2 id=\"findings-of-search\">Findings</h2>\n";
   size_t i;
   json_array_foreach(json_object_get(view->summary, "findings"), i, finding) {
     if (document_boolean(finding, "known", false) && document_integer(finding, "count", 0) == 0) {
-      json_array_append(absent, json_object_get(finding, "title"));
+      json_array_append(search_could_show(view->row, finding) ? absent : untested,
+                        json_object_get(finding, "title"));
       continue;
     }
     html_raw(page, heading);
     heading = "";
     append_finding(page, view, occurrences, finding, i + 1);
   }
-  if (json_array_size(absent) > 0) {
-    html_format(page, "%s<details id=\"absent\"><summary>%s did not recur</summary>", heading,
-                quantity_of((int64_t)json_array_size(absent), "known finding").text);
-    append_lines(page, absent);
-    html_raw(page, "</details>\n");
-  }
-  json_decref(absent);
+  if (json_array_size(absent) + json_array_size(untested) > 0)
+    html_raw(page, heading);
+  append_titles(page, absent, "did not recur");
+  append_titles(page, untested, "had no conclusive run with the necessary faults");
 }

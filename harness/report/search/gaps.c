@@ -86,6 +86,19 @@ static void append_unavailable_faults(struct bytes *list, const struct search_vi
   json_decref(lacks);
 }
 
+/* Gives each sentence a line. */
+static void append_advice(struct bytes *list, const struct search_view *view) {
+  char *advice = xstrdup(document_string(view->summary, "advice", ""));
+  for (char *sentence = advice, *end; *sentence; sentence = end) {
+    char *stop = strstr(sentence, ". ");
+    end = stop ? stop + strlen(". ") : sentence + strlen(sentence);
+    if (stop)
+      stop[1] = '\0';
+    append_gap(list, view, "coverage", sentence, nullptr);
+  }
+  free(advice);
+}
+
 void search_append_gaps(struct bytes *page, const struct search_view *view) {
   struct bytes list = {};
   const json_t *gap;
@@ -96,12 +109,14 @@ void search_append_gaps(struct bytes *page, const struct search_view *view) {
   json_array_foreach(json_object_get(view->summary, "shard_problems"), i, gap) {
     append_gap(&list, view, "shards", document_string(gap, "sentence", ""), nullptr);
   }
+  json_t *limits = search_limits(view->summary);
+  json_array_foreach(limits, i, gap) append_gap(&list, view, "limit", json_string_value(gap) ?: "", nullptr);
+  json_decref(limits);
   append_inconclusive_runs(&list, view);
   append_failed_trials(&list, view);
   append_unavailable_faults(&list, view);
   append_caveats(&list, view);
-  if (*document_string(view->summary, "advice", ""))
-    append_gap(&list, view, "coverage", document_string(view->summary, "advice", ""), nullptr);
+  append_advice(&list, view);
   if (list.size > 0) {
     html_raw(page, "<h2 id=\"gaps\">Gaps</h2>\n<ul class=\"gaps\">\n");
     bytes_append(page, list.data, list.size);

@@ -68,8 +68,10 @@ void search_append_recurrence(struct bytes *page, const struct search_view *view
   if (!group)
     return;
   if (document_integer(group, "searches", 0) == 1) {
-    html_format(page, "<p class=\"recurrence\">Only this search has it, of the %zu of this system.</p>\n",
-                count);
+    html_format(
+        page,
+        "<p class=\"recurrence\">Only this search has it, of the %zu of this system in its store.</p>\n",
+        count);
     return;
   }
   html_format(page, "<p class=\"recurrence\">In %" PRId64 " of %zu searches. First: ",
@@ -110,14 +112,16 @@ static void append_verdicts(struct bytes *page, const struct search_view *view,
   for (size_t i = columns.first; i < columns.end; i++) {
     const json_t *search = json_array_get(occurrences->searches, i);
     const char *state = document_string(search, "state", "");
-    append_square(page, view, search, element_colour(state), state, 0);
+    append_square(page, view, search, element_is_weak_pass(search) ? "weak" : element_colour(state),
+                  element_is_weak_pass(search) ? "valid, with a note" : state, 0);
   }
   html_raw(page, "</td><td></td><td></td></tr>\n");
 }
 
 static void append_squares(struct bytes *page, const struct search_view *view,
-                           const struct search_occurrences *occurrences, const json_t *all,
+                           const struct search_occurrences *occurrences, const json_t *group,
                            struct columns columns) {
+  const json_t *all = json_object_get(group, "occurrences");
   size_t next = 0;
   for (size_t i = columns.first; i < columns.end; i++) {
     while (document_integer(json_array_get(all, next), "search", INT64_MAX) < (int64_t)i)
@@ -125,7 +129,11 @@ static void append_squares(struct bytes *page, const struct search_view *view,
     const json_t *occurrence = json_array_get(all, next);
     char what[400];
     if (document_integer(occurrence, "search", -1) != (int64_t)i) {
-      html_format(page, "<i%s></i>", i == columns.own ? " class=\"own\"" : "");
+      const json_t *search = json_array_get(occurrences->searches, i);
+      if (search_could_show(search, group))
+        append_square(page, view, search, "absent", "it did not occur", 0);
+      else
+        append_square(page, view, search, "untested", "its faults were not tested", 0);
       continue;
     }
     text_format(what, sizeof what, "%s with %s",
@@ -144,7 +152,7 @@ static void append_row(struct bytes *page, const struct search_view *view,
   html_raw(page, "<tr>");
   html_element(page, "td", "class=\"text title\"", document_string(group, "title", "?"));
   html_raw(page, "<td class=\"squares\">");
-  append_squares(page, view, occurrences, all, columns);
+  append_squares(page, view, occurrences, group, columns);
   html_raw(page, "</td><td class=\"text first\">");
   append_occurrence(page, view, occurrences, json_array_get(all, 0));
   html_raw(page, "</td><td class=\"text last\">");
@@ -160,10 +168,27 @@ static struct columns columns_of(const struct search_view *view,
   return (struct columns){.first = end > COLUMNS_MAX ? end - COLUMNS_MAX : 0, .end = end, .own = own};
 }
 
+static void append_unreadable(struct bytes *page, const struct search_view *view) {
+  const json_t *row;
+  int64_t count = 0;
+  size_t i;
+  json_array_foreach(view->searches, i, row) {
+    const bool is_unreadable = document_is(row, "state", "damaged") || document_is(row, "state", "newer");
+    count += is_unreadable && json_equal(json_object_get(row, "name"), json_object_get(view->row, "name"));
+  }
+  if (count > 0)
+    html_format(
+        page,
+        "<p class=\"warning\">%s of this test cannot be read, so a finding may have occurred more often, or "
+        "earlier.</p>\n",
+        quantity_of(count, "other search").text);
+}
+
 void search_append_history(struct bytes *page, const struct search_view *view,
                            const struct search_occurrences *occurrences) {
   const size_t searches = json_array_size(occurrences->searches),
                findings = json_array_size(occurrences->findings);
+  append_unreadable(page, view);
   if (searches < 2)
     return;
   const struct columns columns = columns_of(view, occurrences);
@@ -171,8 +196,9 @@ void search_append_history(struct bytes *page, const struct search_view *view,
   html_text(page, document_string(view->row, "system", "?"));
   html_raw(
       page,
-      "</h2>\n<p class=\"dim\">Each square is a search, the oldest on the left, and this one has a frame. "
-      "A finding is red while it is new, and grey once it is known.");
+      " in this store</h2>\n<p class=\"dim\">Each square is a search, the oldest on the left, and this one has a frame. "
+      "A finding is red while it is new, and grey once it is known. A square is hollow "
+      "if the search did not test the faults that the finding needs.");
   if (searches > COLUMNS_MAX)
     html_format(page, " The squares are searches %zu to %zu.", columns.first + 1, columns.end);
   html_raw(page, "</p>\n<table class=\"history\"><tr><th>finding</th><th class=\"text\">searches</th>"

@@ -10,6 +10,19 @@
 /* Returns the row of a summary that has been read. */
 json_t *search_row_of(const char *path, const json_t *summary, bool is_running);
 
+/* ---- limits.c ---- */
+
+/* Returns the sentences on what limits the search as a whole. search_notes() adds the notes of its runs that
+ * weaken a pass, and its failed trials. */
+json_t *search_limits(const json_t *summary);
+json_t *search_notes(const json_t *summary);
+
+/* Returns the kinds of faults that took effect in conclusive runs, or NULL if no run was conclusive. */
+json_t *search_tested_kinds(const json_t *summary);
+/* Returns true if the search of this row tested every kind of fault that the finding needs. Only then does
+ * the absence of the finding mean anything. */
+bool search_could_show(const json_t *row, const json_t *finding);
+
 /* ---- occurrences.c ---- */
 
 struct search_occurrences {
@@ -19,6 +32,9 @@ struct search_occurrences {
    * "number" counts the findings of that search from 1. */
   json_t *findings;
 };
+
+/* Returns the merge that replaces a shard or an incomplete merge, or NULL. */
+const json_t *occurrences_find_merge(const json_t *rows, const json_t *row);
 
 struct search_occurrences occurrences_of(const json_t *rows, const char *system);
 void occurrences_free(struct search_occurrences *occurrences);

@@ -29,14 +29,34 @@ static int by_time(const void *a, const void *b) {
              ?: strverscmp(document_string(one, "path", ""), document_string(other, "path", ""));
 }
 
-static bool is_joined(const json_t *rows, const json_t *shard) {
-  for (size_t i = 0; json_object_get(shard, "shard") && i < json_array_size(rows); i++) {
-    const json_t *joined = json_object_get(json_array_get(rows, i), "joined");
-    for (size_t k = 0; k < json_array_size(joined); k++)
-      if (searches_are_same(json_array_get(joined, k), shard))
-        return true;
-  }
+static bool has_joined(const json_t *merge, const json_t *shard) {
+  const json_t *joined = json_object_get(merge, "joined");
+  for (size_t i = 0; i < json_array_size(joined); i++)
+    if (json_equal(json_object_get(json_array_get(joined, i), "shard"), json_object_get(shard, "shard")) &&
+        searches_are_same(json_array_get(joined, i), shard))
+      return true;
   return false;
+}
+
+/* A merge can be repeated, as when a shard was missing. The one with more shards counts, or else the last by
+ * name. */
+static bool replaces(const json_t *merge, const json_t *row) {
+  const json_t *own = json_object_get(row, "joined");
+  const size_t count = json_array_size(own);
+  if (count == 0)
+    return json_object_get(row, "shard") && has_joined(merge, row);
+  for (size_t i = 0; i < count; i++)
+    if (!has_joined(merge, json_array_get(own, i)))
+      return false;
+  return json_array_size(json_object_get(merge, "joined")) > count || by_time(&merge, &row) > 0;
+}
+
+const json_t *occurrences_find_merge(const json_t *rows, const json_t *row) {
+  const json_t *found = nullptr;
+  for (size_t i = 0; i < json_array_size(rows); i++)
+    if (replaces(json_array_get(rows, i), found ?: row))
+      found = json_array_get(rows, i);
+  return found;
 }
 
 /* A merge replaces its shards, whose findings would otherwise count twice. */
@@ -45,7 +65,8 @@ static json_t *searches_of(const json_t *rows, const char *system) {
          *row;
   size_t count = 0, i;
   json_array_foreach(rows, i, row) {
-    if (document_is(row, "system", system) && json_object_get(row, "findings") && !is_joined(rows, row))
+    if (document_is(row, "system", system) && json_object_get(row, "findings") &&
+        !occurrences_find_merge(rows, row))
       chosen[count++] = row;
   }
   qsort((void *)chosen, count, sizeof *chosen, by_time);
@@ -97,31 +118,52 @@ static int by_precedence(const void *a, const void *b) {
   return COMPARE(other->is_known, one->is_known) ?: COMPARE(one->kinds, other->kinds) ?: COMPARE(one, other);
 }
 
+/* To avoid comparing all pairs, the leaders are listed by their indexes. */
+struct leaders {
+  json_t *known, *others; /* An array for each class */
+  json_t *patterns;       /* The known log errors with a *, which cover other classes too */
+};
+
+/* The last leader that fits has the most kinds in common with the sighting. */
+static const struct sighting *find_leader(const struct sighting *sightings, const json_t *indexes,
+                                          const struct sighting *sighting) {
+  for (size_t i = json_array_size(indexes); i-- > 0;) {
+    const struct sighting *leader = &sightings[json_integer_value(json_array_get(indexes, i))];
+    if (joins(sighting, leader))
+      return leader;
+  }
+  return nullptr;
+}
+
+static void add_leader(const struct leaders *leaders, const struct sighting *leader, ptrdiff_t index) {
+  json_t *by_class = leader->is_known ? leaders->known : leaders->others;
+  if (!json_object_get(by_class, leader->class))
+    json_object_set_new(by_class, leader->class, json_array());
+  json_array_append_new(json_object_get(by_class, leader->class), json_integer(index));
+  if (leader->is_known && strchr(leader->class, '*'))
+    json_array_append_new(leaders->patterns, json_integer(index));
+}
+
 static void choose_leaders(struct sighting *sightings, size_t count) {
   struct sighting **order = (struct sighting **)xcalloc(count + 1, sizeof *order);
-  /* To avoid comparing all pairs: the indexes of the known leaders, and those of the others by class */
-  json_t *known = json_array(), *by_class = json_object();
+  const struct leaders leaders = {json_object(), json_object(), json_array()};
   for (size_t i = 0; i < count; i++)
     order[i] = &sightings[i];
   qsort((void *)order, count, sizeof *order, by_precedence);
   for (size_t i = 0; i < count; i++) {
     struct sighting *sighting = order[i];
-    if (!json_object_get(by_class, sighting->class))
-      json_object_set_new(by_class, sighting->class, json_array());
-    json_t *const lists[] = {known, json_object_get(by_class, sighting->class)};
+    const json_t *const lists[] = {json_object_get(leaders.known, sighting->class), leaders.patterns,
+                                   json_object_get(leaders.others, sighting->class)};
     for (size_t list = 0; list < ARRAY_SIZE(lists) && !sighting->leader; list++)
-      /* The last one that fits has the most kinds in common with it. */
-      for (size_t k = json_array_size(lists[list]); k-- > 0 && !sighting->leader;) {
-        const struct sighting *leader = &sightings[json_integer_value(json_array_get(lists[list], k))];
-        sighting->leader = joins(sighting, leader) ? leader : nullptr;
-      }
+      sighting->leader = find_leader(sightings, lists[list], sighting);
     if (!sighting->leader) {
       sighting->leader = sighting;
-      json_array_append_new(lists[sighting->is_known ? 0 : 1], json_integer(sighting - sightings));
+      add_leader(&leaders, sighting, sighting - sightings);
     }
   }
-  json_decref(by_class);
-  json_decref(known);
+  json_decref(leaders.patterns);
+  json_decref(leaders.others);
+  json_decref(leaders.known);
   free((void *)order);
 }
 
@@ -177,10 +219,9 @@ static void add_last_occurrence(json_t *row, const json_t *searches) {
   const json_t *search = json_array_get(searches, at);
   int64_t since = 0;
   assert(last && search);
-  /* A search says nothing about the absence of a finding while it is running, or if it had no run. */
   for (size_t i = at + 1; i < json_array_size(searches); i++)
     since += !document_is(json_array_get(searches, i), "state", "running") &&
-             document_integer(json_array_get(searches, i), "runs", 0) > 0;
+             search_could_show(json_array_get(searches, i), row);
   document_set(row, "searches_since", since);
   json_object_set(row, "time", json_object_get(search, "time"));
   json_object_set(row, "version", json_object_get(search, "version"));
@@ -200,8 +241,9 @@ struct search_occurrences occurrences_of(const json_t *rows, const char *system)
     const struct sighting *leader = sightings[i].leader;
     json_t **group = &groups[leader - sightings];
     if (!*group)
-      *group = json_pack("{s:s, s:s, s:[]}", "system", system, "title",
-                         document_string(leader->finding, "title", "?"), "occurrences");
+      *group = json_pack("{s:s, s:s, s:O*, s:[]}", "system", system, "title",
+                         document_string(leader->finding, "title", "?"), "faults",
+                         json_object_get(leader->finding, "faults"), "occurrences");
     add_sighting(*group, &sightings[i], json_array_get(occurrences.searches, sightings[i].search));
   }
   for (size_t search = json_array_size(occurrences.searches), end = count; search-- > 0;) {

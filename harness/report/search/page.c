@@ -30,18 +30,25 @@ static void append_sentence(struct bytes *page, const struct search_view *view) 
                  sentence + size + 1);
 }
 
+static void append_merge(struct bytes *page, const struct search_view *view) {
+  const json_t *merge = occurrences_find_merge(view->searches, view->row);
+  if (!merge)
+    return;
+  html_raw(page, "<p id=\"merge\">The verdict is that of ");
+  element_link(page, view->directory ? document_string(merge, "url", nullptr) : nullptr, "", "its merge");
+  html_raw(page, ": ");
+  element_state_of_row(page, merge);
+  html_raw(page, "</p>\n");
+}
+
 void search_append_heading(struct bytes *page, const struct search_view *view) {
-  static const struct table_column of_row[] = {{"system", "system"},
-                                               {"its version", "version"},
-                                               {"began (UTC)", "time"}},
-                                   of_summary[] = {{"budget", "budget_seconds"},
-                                                   {"shard", "shard"},
-                                                   {"merged shards", "shards"}};
+  static const struct table_column of_row[] = {
+      {"system", "system"}, {"its version", "version"}, {"part", "part"}, {"began (UTC)", "time"}};
   const char *state = document_string(view->row, "state", "");
   const bool is_running = strcmp(state, "running") == 0;
   char text[COUNT_TEXT_SIZE];
   html_format(page, "<h1 class=\"%s\">", element_colour(state));
-  element_state(page, state);
+  element_state_of_row(page, view->row);
   html_raw(page, " ");
   if (is_running && view->summary)
     append_progress(page, view);
@@ -54,9 +61,9 @@ void search_append_heading(struct bytes *page, const struct search_view *view) {
     element_fact(page, of_row[i].title, element_figure(view->row, of_row[i].member, text));
   if (!is_running)
     element_fact(page, "duration", element_figure(view->row, "seconds", text));
-  for (size_t i = 0; i < ARRAY_SIZE(of_summary); i++)
-    element_fact(page, of_summary[i].title, element_figure(view->summary, of_summary[i].member, text));
+  element_fact(page, "budget", element_figure(view->summary, "budget_seconds", text));
   html_raw(page, "</dl>\n");
+  append_merge(page, view);
 }
 
 /* ---- The whole page ---- */
@@ -70,6 +77,10 @@ void search_append_sections(struct bytes *page, const struct search_view *view) 
   search_append_gaps(page, view);
   search_append_coverage(page, view);
   search_append_history(page, view, &occurrences);
+  if (document_string(view->summary, "command", nullptr)) {
+    html_raw(page, "<h2>Search again</h2>\n");
+    element_command(page, "The command of this search:", document_string(view->summary, "command", ""));
+  }
   occurrences_free(&occurrences);
 }
 
@@ -78,6 +89,11 @@ void search_append_document(struct bytes *page, const struct search_view *view) 
   text_format(title, sizeof title, "search of %s", document_string(view->row, "name", ""));
   page_begin_search(page, document_string(view->row, "state", ""), title);
   search_append_heading(page, view);
+  if (document_is(view->row, "state", "running"))
+    html_raw(
+        page,
+        "<p class=\"warning\">This file was written before the search ended, and has no verdict. If the search "
+        "is no longer running, it was killed.</p>\n");
   search_append_sections(page, view);
   html_raw(page, "</body></html>\n");
 }
@@ -117,16 +133,15 @@ static json_t *searches_in_store(const struct search_view *view) {
   return searches;
 }
 
-int search_page_write(const char *path, const json_t *summary, bool shows_others, const char *output,
+int search_page_write(const char *path, const json_t *summary, bool is_running, const char *output,
                       struct error *error) {
   char *copy = xstrdup(output), *directory = realpath(dirname(copy), nullptr);
   free(copy);
   if (!directory)
     return error_set_errno(error, ERR_IO, "cannot write %s", output);
-  /* The file outlives the search, so it shows what remains if the search is killed now. */
-  json_t *row = search_row_of(path, summary, false);
+  json_t *row = search_row_of(path, summary, is_running);
   struct search_view view = {.path = path, .summary = summary, .row = row, .directory = directory};
-  json_t *searches = shows_others ? searches_in_store(&view) : nullptr;
+  json_t *searches = is_running ? nullptr : searches_in_store(&view);
   struct bytes page = {};
   view.searches = searches;
   search_append_document(&page, &view);

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "harness/judge/verdict/reader.h"
 #include "harness/report/search/internal.h"
 #include "harness/store/result.h"
 #include "harness/store/searches.h"
@@ -21,7 +20,7 @@ static json_t *finding_row(const json_t *finding) {
   const json_t *kept = json_object_get(finding, "runs"), *shrunk = json_object_get(finding, "shrunk");
   copy_members(row, finding,
                (const char *const[]){"title", "class", "faults", "place", "preceding", "failure", "known",
-                                     "count", "earlier", nullptr});
+                                     "count", "earlier", "seed", nullptr});
   json_object_set_new(row, "shrunk",
                       json_boolean(document_boolean(shrunk, "found", false) &&
                                    !document_boolean(shrunk, "out_of_time", false)));
@@ -45,8 +44,9 @@ static void set_findings(json_t *row, const json_t *summary) {
     if (document_boolean(finding, "known", false))
       known_count += document_integer(finding, "count", 0) > 0;
     else
-      bytes_append_format(&titles, "%s%s", new_count++ > 0 ? "; " : "",
-                          document_string(finding, "title", "?"));
+      bytes_append_format(&titles, "%s%s%s", new_count++ > 0 ? "; " : "",
+                          document_string(finding, "title", "?"),
+                          document_boolean(finding, "earlier", false) ? ", from an earlier search" : "");
   }
   json_object_set_new(row, "findings", findings);
   document_set(row, "new", new_count);
@@ -65,6 +65,16 @@ static const char *state_of(const json_t *summary, bool is_running) {
   return result_verdict_name(summary, "failed");
 }
 
+static void set_part(json_t *row, const json_t *summary) {
+  const long long shard = document_integer(summary, "shard", 0),
+                  merged = document_integer(summary, "shards", -1),
+                  shards = document_integer(json_object_get(summary, "plan"), "shards", 0);
+  if (shards > 1)
+    json_object_set_new(row, "part", json_sprintf("shard %lld/%lld", shard, shards));
+  else if (merged >= 0)
+    json_object_set_new(row, "part", json_sprintf("merge of %lld", merged));
+}
+
 static void set_summary(json_t *row, const json_t *summary, bool is_running) {
   const json_t *tested = json_object_get(summary, "tested");
   copy_members(row, summary,
@@ -75,7 +85,9 @@ static void set_summary(json_t *row, const json_t *summary, bool is_running) {
   if (!is_running)
     json_object_set(row, "sentence", json_object_get(summary, "sentence"));
   set_findings(row, summary);
-  json_object_set_new(row, "notes", caveats_weakening(json_object_get(summary, "caveats")));
+  json_object_set_new(row, "notes", search_notes(summary));
+  json_object_set_new(row, "kinds", search_tested_kinds(summary));
+  set_part(row, summary);
 }
 
 /* An older summary has no "name" and no "began", but it is named search-NAME-TIME.json or search-NAME.json.
@@ -125,9 +137,28 @@ json_t *search_row_of(const char *path, const json_t *summary, bool is_running) 
 }
 
 json_t *search_row(const char *path) {
-  static const char *const members[] = {"search",   "verdict", "sentence", "interrupted", "seeds", "seconds",
-                                        "findings", "faults",  "caveats",  "name",        "began", "file",
-                                        "tested",   "shard",   "joined",   nullptr};
+  static const char *const members[] = {"search",
+                                        "verdict",
+                                        "sentence",
+                                        "interrupted",
+                                        "seeds",
+                                        "valid",
+                                        "invalid",
+                                        "seconds",
+                                        "findings",
+                                        "faults",
+                                        "caveats",
+                                        "remarks",
+                                        "failed_variations",
+                                        "name",
+                                        "began",
+                                        "file",
+                                        "tested",
+                                        "shard",
+                                        "shards",
+                                        "plan",
+                                        "joined",
+                                        nullptr};
   struct error error = {};
   /* The lock comes first, because a search stores its last summary before it releases that. */
   const bool is_running = searches_is_running(path);

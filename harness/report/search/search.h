@@ -51,9 +51,9 @@ void search_append_sections(struct bytes *page, const struct search_view *view);
 /* Appends both as a self-contained document, which is not masked yet. */
 void search_append_document(struct bytes *page, const struct search_view *view);
 
-/* Writes that document to the file `output`, or to standard output for "-". With `shows_others`, it compares
- * the search with the others in its store. */
-int search_page_write(const char *path, const json_t *summary, bool shows_others, const char *output,
+/* Writes that document to the file `output`, or to standard output for "-". It compares the search with the
+ * others in its store, unless it is running and so writes its page often. */
+int search_page_write(const char *path, const json_t *summary, bool is_running, const char *output,
                       struct error *error);
 
 /* ---- Texts that the terminal shows too (words.c) ---- */

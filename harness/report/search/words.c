@@ -90,10 +90,13 @@ json_t *search_settings_rows(const json_t *summary, const char *separator) {
     const json_t *values = json_object_get(json_object_get(summary, "settings"), flags[i].member);
     const bool is_time = strstr(flags[i].member, "_ns") != nullptr;
     struct bytes text = {};
-    for (size_t k = 0; k < json_array_size(values); k++)
+    for (size_t k = 0; k < json_array_size(values); k++) {
       bytes_append_format(&text, "%s%g%s", k > 0 ? separator : "",
                           json_number_value(json_array_get(values, k)) / (is_time ? 1e9 : 1),
                           is_time ? "s" : "");
+      if (strcmp(flags[i].member, "rate") == 0 && json_number_value(json_array_get(values, k)) == 0)
+        bytes_append_format(&text, " (no limit)");
+    }
     if (text.size > 0)
       json_array_append_new(rows, json_pack("{s:s, s:s}", "flag", flags[i].title, "values", text.data));
     bytes_free(&text);

@@ -151,10 +151,6 @@ static void heading(struct bytes *page, const struct list_field *column, const j
   html_format(page, ">%s%s</a></th>", column->title ?: column->name, is_time ? " (UTC)" : "");
 }
 
-static bool is_weak_pass(const json_t *row) {
-  return document_is(row, "state", "valid") && json_array_size(json_object_get(row, "notes")) > 0;
-}
-
 static void cell(struct bytes *page, const struct list_field *column, const json_t *row) {
   char figure[COUNT_TEXT_SIZE];
   const char *text = column->shown ? document_string(row, column->shown, NULL) : NULL;
@@ -166,15 +162,17 @@ static void cell(struct bytes *page, const struct list_field *column, const json
     html_text(page, text ? text : "?");
     html_raw(page, "</a>");
   } else if (strcmp(column->member, "state") == 0) {
-    element_state(page, text ? text : "?");
-    if (is_weak_pass(row))
-      html_raw(page, " <span class=\"state odd\">note</span>");
+    element_state_of_row(page, row);
   } else {
     html_text(page, text ? text : "–");
   }
   if (strcmp(column->name, "system") == 0 && json_object_get(row, "bug")) {
     html_raw(page, " ");
     html_element(page, "small", "title=\"an injected defect\"", document_string(row, "bug", ""));
+  }
+  if (strcmp(column->name, "test") == 0 && json_object_get(row, "part")) {
+    html_raw(page, " ");
+    html_element(page, "small", NULL, document_string(row, "part", ""));
   }
   html_raw(page, "</td>");
 }
@@ -188,7 +186,7 @@ static void append_reasons(struct bytes *lines, const json_t *row) {
        i < ARRAY_SIZE(members) && !document_is(row, "state", "valid"); i++)
     if (document_string(row, members[i], NULL))
       html_element(lines, "div", NULL, document_string(row, members[i], ""));
-  for (size_t i = 0; i < json_array_size(notes) && i < NOTES_SHOWN_MAX && is_weak_pass(row); i++)
+  for (size_t i = 0; i < json_array_size(notes) && i < NOTES_SHOWN_MAX && element_is_weak_pass(row); i++)
     html_element(lines, "div", NULL, json_string_value(json_array_get(notes, i)) ?: "");
 }
 

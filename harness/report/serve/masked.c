@@ -1,6 +1,7 @@
 #include "harness/report/serve/masked.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -8,6 +9,7 @@
 #include "harness/settings/settings.h"
 #include "harness/store/privacy/masking.h"
 #include "harness/store/privacy/private.h"
+#include "harness/store/searches.h"
 #include "harness/store/store.h"
 
 /* Returns the directory of the enclosing run, or NULL. The caller frees it. */
@@ -35,12 +37,23 @@ static int replace_by_copy(struct place *file, struct secrets *secrets, enum mas
   return status;
 }
 
+/* A directory of CI artifacts can hold any file, such as a script. Returns false for a file in a run, and for
+ * the kinds that Assay writes elsewhere. */
+static bool is_foreign(const struct place *file) {
+  return file->run_size == 0 && !searches_is_summary_name(place_name(file)) &&
+         fnmatch("*.@(jsonl|edn|log|html|svg|gz|zst)", place_name(file), FNM_EXTMATCH) != 0;
+}
+
 int masked_file(struct place *file, bool may_decompress, struct error *error) {
   if (privacy_file_has_key(file->fd))
     return error_set(error, ERR_UNSUPPORTED, "This file contains a private key and is not served.");
   if (privacy_file_is_dump(file->fd))
     return error_set(error, ERR_UNSUPPORTED, "This file is a memory dump and is not served.");
-  const enum mask_scope scope = masking_scope(place_in_run(file));
+  if (is_foreign(file) && privacy_name_suggests_secret(place_name(file)))
+    return error_set(error, ERR_UNSUPPORTED, "The name of this file suggests a secret, so it is not served.");
+  enum mask_scope scope = masking_scope(place_in_run(file));
+  if (scope == MASK_DATA && is_foreign(file))
+    scope = MASK_LOG;
   char *run = run_of(file);
   json_t *test = run ? document_read_in(run, "test.json", NULL) : NULL;
   struct secrets secrets;

@@ -296,7 +296,7 @@ class Report(browser.Test):
 
     def test_filter_ignores_case_and_knows_outcomes(self):
         lines, _ = split_brain()
-        lines[20].update(type="info", value=None)
+        lines[-1].update(type="info", value=None)
         self.open(self.report(self.write("h.jsonl", lines)), "#from=0&to=9")
         for words, wanted in (("info", "1 of 1"), ("EXISTS N1", "1 of 1"), ("ok Mkdir", "798 of 798"), ("absent", "No operation")):
             self.browser.run("view.setFilter(arguments[0])", words)

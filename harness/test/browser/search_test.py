@@ -57,7 +57,7 @@ class Searches(browser.Test):
         self.browser.open(self.server.url)
         self.expect(".of-searches tbody:first-of-type .state:first-child", [state])
         self.follow(".of-searches td.time a")
-        self.expect("h1 .state", [state])
+        self.expect("h1 .state:first-child", [state])
 
     def assert_fits_a_phone(self):
         for is_dark in (False, True):
@@ -79,10 +79,11 @@ class Searches(browser.Test):
         self.browser.find("#coverage")
 
     def test_an_inconclusive_search_is_not_green_although_its_runs_are(self):
-        self.search(2, "--require", "failover")
+        self.search(2, "--nemesis", "pause-one", "--time", "3s", "--fault-interval", "500ms", "--fault-duration", "200ms",
+                    "--require", "removal")
         self.open_newest("vacuous")
-        self.assertIn("--require failover was not met", self.browser.text("#reason.warning"))
-        self.assertIn("--require failover was not met", self.browser.text(".gaps"))
+        self.assertIn("--require removal was not met", self.browser.text("#reason.warning"))
+        self.assertIn("--require removal was not met", self.browser.text(".gaps"))
         self.assertEqual({row["state"] for row in self.server.rows()}, {"valid"})
 
     def test_two_findings_lead_to_their_run_and_back(self):
@@ -119,7 +120,7 @@ class Searches(browser.Test):
         shutil.rmtree(self.store / "toy")
         [page] = moved.glob("searches/*.html")
         self.browser.open(page)
-        self.assertIn("kill-all", self.browser.text("#finding-1 table"))
+        self.assertIn("kill", self.browser.text("#finding-1 table"))
         self.assertIn("schedule-shrunk.json", self.browser.text("#finding-1 pre"))
         self.assertIn("kill-all", self.browser.text("#faults .family .hidden"))
         self.assertEqual(self.browser.run("return performance.getEntriesByType('resource').length"), 0)

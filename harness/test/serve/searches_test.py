@@ -27,7 +27,7 @@ class Searches(unittest.TestCase):
         self.addCleanup(self.server.stop)
 
     def page(self, summary):
-        return self.server.get(f"/store/{summary.relative_to(self.store).with_suffix('.html')}").text
+        return self.server.get(urllib.parse.quote(f"/store/{summary.relative_to(self.store).with_suffix('.html')}")).text
 
     def findings(self):
         return {row["title"]: (row["state"], int(row["first_time"][8:10]), int(row["time"][8:10]), row["searches_since"])
@@ -55,6 +55,43 @@ class Searches(unittest.TestCase):
         page = self.server.get("/").text
         self.assertLess(page.index("Weak search."), page.index("Weak run."))
         self.assertNotIn("A fact.", page)
+
+    def test_a_pass_that_tested_little_has_a_note(self):
+        for day, members in enumerate(({}, {"faults": []}, {"valid": 0, "invalid": 2}, {"shard": 1, "plan": {"shards": 2}},
+                                       {"faults": [{"name": "kill-one", "count": 2, "in_valid_runs": 0}]}), 1):
+            make_search(self.store, day, **members)
+        self.assertEqual([len(row["notes"]) for row in self.server.rows("/searches.json?sort=time")], [0, 1, 1, 1, 1])
+        self.assertEqual(self.server.get("/searches").text.count(">note</span>"), 4)
+
+    def test_only_a_search_with_its_faults_counts_against_a_finding(self):
+        make_search(self.store, 1, findings=[finding("crash", "kill"), finding("crash", "pause"), finding("crash", "action-x")])
+        make_search(self.store, 2, faults=[{"name": "disk-power-loss-one", "count": 1}, {"name": "pause-one", "count": 0}])
+        make_search(self.store, 3, faults=[{"name": "action-x", "count": 1}])
+        make_search(self.store, 4, verdict=None, valid=0)
+        self.assertEqual({title: facts[3] for title, facts in self.findings().items()},
+                         {"crash (kill)": 1, "crash (pause)": 0, "crash (action-x)": 1})
+
+    def test_commands_follow_a_store_that_was_moved(self):
+        run = make_run(self.store / "new place/db/1", day=5)
+        write(run / "schedule.json", {})
+        replay = "assay replay '/old one/db/1' --store '/old one' --schedule '/old one/db/1/s.json'"
+        summary = make_search(run.parent.parent, 1, findings=[
+            finding("crash", run="/old one/db/1", seed=5, replay=replay, shrunk={"schedule": "/old one/db/1/s.json"})])
+        self.assertIn(replay.replace("/old one", str(run.parent.parent)), html.unescape(self.page(summary)))
+
+    def test_a_damaged_summary_is_named(self):
+        whole, damaged = make_search(self.store, 2), make_search(self.store, 1)
+        for content in ("", '{"verdict": "val'):
+            damaged.write_text(content)
+            report = subprocess.run([ASSAY, "report", damaged], capture_output=True, text=True, check=False)
+            self.assertEqual((report.returncode, "the summary is incomplete" in report.stderr), (3, True), report.stderr)
+        self.assertIn("1 other search of this test cannot be read", self.page(whole))
+
+    def test_other_files_among_artifacts_are_masked(self):
+        write(self.store / "job.sh", "export OTHER_PASSWORD=Zq7vTk29xLmPw\n")
+        write(self.store / "db-password.txt", "sunflower\n")
+        self.assertEqual(self.server.get("/store/job.sh?download").text, "export OTHER_PASSWORD=XXXXXXXXXXXXX\n")
+        self.assertEqual(self.server.get("/store/db-password.txt").status, 403)
 
     def test_released_searches_open_once_with_working_links(self):
         for release in ("2c83d4f7", "a25ff351"):
@@ -97,7 +134,9 @@ class Searches(unittest.TestCase):
         shutil.copy(shards[0], self.store / "shard-1/search-db.json")
         joined = [{name: json.loads(path.read_text())[name] for name in ("shard", "file", "began")} for path in shards]
         make_search(self.store, 1, joined=joined, findings=[finding("crash")])
-        self.assertEqual(len(self.server.rows("/searches.json")), 3)
+        make_search(self.store, 2, joined=joined[1:], findings=[finding("crash")])
+        self.assertEqual(len(self.server.rows("/searches.json")), 4)
+        self.assertIn('search-db-20260101T000000Z.html">its merge', self.page(shards[1]))
         self.assertEqual([row["searches"] for row in self.server.rows("/findings.json")], [1])
 
     def test_links_lead_only_to_the_run_of_the_finding(self):

@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "harness/campaign/search/kinds.h"
 #include "harness/campaign/search/strategy.h"
+#include "harness/judge/kinds.h"
 #include "nemesis/nemesis.h"
 
 #define HOUR_NS (3600 * NS_PER_S)

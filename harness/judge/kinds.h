@@ -1,8 +1,8 @@
 /* kinds.h: groups faults by their effect, whatever their targets. A set of kinds is a bit mask.
  *
  * A power loss kills too, so a set with the former always has the latter. */
-#ifndef ASSAY_HARNESS_CAMPAIGN_SEARCH_KINDS_H
-#define ASSAY_HARNESS_CAMPAIGN_SEARCH_KINDS_H
+#ifndef ASSAY_HARNESS_JUDGE_KINDS_H
+#define ASSAY_HARNESS_JUDGE_KINDS_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "harness/campaign/search/kinds.h"
+#include "harness/judge/kinds.h"
 
 #include <stdio.h>
 #include <string.h>
