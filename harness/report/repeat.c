@@ -34,8 +34,10 @@ void repeat_append_faults(struct bytes *page, const json_t *schedule) {
     html_raw(page, "<p>No faults were injected.</p>\n");
     return;
   }
-  html_raw(page, "<div class=\"wide\"><table><tr><th>at</th><th>for</th><th class=\"text\">fault</th>"
-                 "<th class=\"text\">targets</th><th class=\"text\">primary at the time</th></tr>\n");
+  html_raw(
+      page,
+      "<div class=\"wide\"><table class=\"schedule\"><tr><th>at</th><th>for</th><th class=\"text\">fault</th>"
+      "<th class=\"text\">targets</th><th class=\"text\">primary at the time</th></tr>\n");
   for (size_t i = 0; i < count && i < FAULTS_SHOWN_MAX; i++)
     append_fault(page, json_array_get(faults, i));
   html_raw(page, "</table></div>\n");

@@ -447,7 +447,8 @@ json_t *search_summary(const struct search *search) {
   json_t *situations = situations_json(search), *doubt = doubt_json(search), *rounds = rounds_json(search);
   struct bytes sentence = {0}, list = {0};
   append_counts(search, &sentence);
-  json_t *gaps = search->is_finished ? search_gaps(search, situations) : json_array();
+  /* A search that has stopped early lacks nearly everything, and more time would not help. */
+  json_t *gaps = search->is_finished && !search->failure ? search_gaps(search, situations) : json_array();
   const char *verdict = decide(search, doubt, gaps, &sentence);
   if (findings_count_new(&search->findings) > 0)
     verdict = "invalid";

@@ -15,7 +15,7 @@ struct section {
 
 static const char *class_of(const struct logs_row *row) {
   if (row->kind == LOGS_LINE)
-    return row->names_key ? "key" : "line";
+    return row->names_key ? "key" : "plain";
   return row->kind == LOGS_OMITTED ? "omitted" : "moment";
 }
 

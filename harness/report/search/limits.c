@@ -74,6 +74,9 @@ json_t *search_tested_kinds(const json_t *summary) {
 bool search_could_show(const json_t *row, const json_t *finding) {
   const json_t *tested = json_object_get(row, "kinds"), *kind;
   size_t i;
+  /* With --continue, the faults include those of the search that had the finding. */
+  if (document_lists(json_object_get(row, "carried"), document_string(finding, "title", "")))
+    return false;
   json_array_foreach(json_object_get(finding, "faults"), i, kind) {
     if (!document_lists(tested, json_string_value(kind) ?: ""))
       return false;

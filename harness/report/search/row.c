@@ -35,12 +35,14 @@ static json_t *finding_row(const json_t *finding) {
 }
 
 static void set_findings(json_t *row, const json_t *summary) {
-  json_t *findings = json_array(), *finding;
+  json_t *findings = json_array(), *carried = json_array(), *finding;
   struct bytes titles = {};
   int64_t new_count = 0, known_count = 0;
   size_t i;
   json_array_foreach(json_object_get(summary, "findings"), i, finding) {
     json_array_append_new(findings, finding_row(finding));
+    if (document_boolean(finding, "earlier", false))
+      json_array_append(carried, json_object_get(finding, "title"));
     if (document_boolean(finding, "known", false))
       known_count += document_integer(finding, "count", 0) > 0;
     else
@@ -49,6 +51,7 @@ static void set_findings(json_t *row, const json_t *summary) {
                           document_boolean(finding, "earlier", false) ? ", from an earlier search" : "");
   }
   json_object_set_new(row, "findings", findings);
+  json_object_set_new(row, "carried", carried);
   document_set(row, "new", new_count);
   document_set(row, "known", known_count);
   if (new_count > 0)

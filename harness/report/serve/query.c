@@ -30,7 +30,7 @@ const struct list lists[ROW_NONE] = {
                      .columns = {{.name = "time", .member = "time", .title = "last"},
                                  {.name = "verdict", .member = "state", .title = "state"},
                                  WORDS("system", "system"),
-                                 WORDS("finding", "title"),
+                                 {.name = "title", .member = "title", .title = "finding"},
                                  WORDS("first", "first_time"),
                                  NUMBER("searches", "searches"),
                                  {.name = "absent",

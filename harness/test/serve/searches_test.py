@@ -127,7 +127,7 @@ class Searches(unittest.TestCase):
         make_search(self.store, 1, findings=[finding("log error: disk sda failed"), finding("crash", "kill")])
         make_search(self.store, 2, findings=[finding("log error: disk * failed", known=True), finding("crash", "kill", earlier=True)])
         make_search(self.store, 3, findings=[finding("crash", "kill", known=True, count=0), finding("panic", known=True, count=0)])
-        self.assertEqual(self.findings(), {"log error: disk * failed (no fault)": ("known", 1, 2, 1), "crash (kill)": ("known", 1, 1, 2)})
+        self.assertEqual(self.findings(), {"log error: disk * failed (no fault)": ("known", 1, 2, 1), "crash (kill)": ("known", 1, 1, 1)})
 
     def test_copies_and_merged_shards_count_once(self):
         shards = [make_search(self.store / f"shard-{number}", 1, shard=number, findings=[finding("crash")]) for number in (1, 2)]
