@@ -23,7 +23,8 @@ umoci config --image oci:one --tag two --config.env=VERSION=2
 umoci config --image oci:one --tag forgetful --config.cmd=/toy.py --config.cmd=serve --config.cmd=/data/other
 
 describe() { printf '%s\n' 'client /usr/bin/python3 -S toy.py client' 'image ${IMAGE:-../oci:one}' "$@" >toy/system; }
-run() { "$assay" run --system ./toy --store "$store" --time 2s --final 200ms --clients 4 --client-processes 1 --rate 300 "$@"; }
+# On a busy machine, few writes precede the fault, and the node may not be back before the load ends.
+run() { "$assay" run --system ./toy --store "$store" --time 2s --final 200ms --clients 4 --client-processes 1 --rate 300 --floor 10 "$@"; }
 under() { # FAULT [FLAG…]
   local numbers='{}'
   [[ $1 != disk-power* ]] || numbers='{"keeps": 0}'
