@@ -298,7 +298,7 @@ class Report(browser.Test):
         lines, _ = split_brain()
         lines[-1].update(type="info", value=None)
         self.open(self.report(self.write("h.jsonl", lines)), "#from=0&to=9")
-        for words, wanted in (("info", "1 of 1"), ("EXISTS N1", "1 of 1"), ("ok Mkdir", "798 of 798"), ("absent", "No operation")):
+        for words, wanted in (("info", "1 of 1"), ("EXISTS N1", "1 of 1"), ("ok Mkdir", "798 of 798"), ("zz", "No operation")):
             self.browser.run("view.setFilter(arguments[0])", words)
             self.browser.wait(lambda: self.browser.text("#matches").startswith(wanted), f"{wanted} for {words}")
 

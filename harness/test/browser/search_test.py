@@ -11,7 +11,8 @@ sys.path.append(str(pathlib.Path(__file__).parent.parent / "serve"))
 from served import ASSAY, Server, finding, make_search  # noqa: E402
 
 HOSTILE = "\"'><script>window.ran=1</script><img src=x onerror=window.ran=1>"
-SHORT_RUNS = "--time 1s --final 0s --nodes 1 --clients 2 --rate 2000 --floor 1 --provider host --request-timeout 30s --jobs 1".split()
+SHORT_RUNS = ("--time 1s --final 0s --nodes 1 --clients 2 --rate 2000 --floor 1 --provider host --request-timeout 30s "
+              "--jobs 1").split()
 FORGETFUL = 'print("ALARM <b>", flush=True)\nvalues = type("Forgetful", (dict,), {"__setitem__": lambda *_: None})()'
 
 
@@ -60,10 +61,10 @@ class Searches(browser.Test):
         self.expect("h1 .state:first-child", [state])
 
     def assert_fits_a_phone(self):
+        fits = "return document.documentElement.scrollWidth <= document.documentElement.clientWidth"
         for is_dark in (False, True):
             self.browser.look(400, 900, is_dark)
-            self.browser.wait(lambda: self.browser.run("const e = document.documentElement; return e.scrollWidth <= e.clientWidth"),
-                              "the page to fit 400 pixels")
+            self.browser.wait(lambda: self.browser.run(fits), "the page to fit 400 pixels")
         self.browser.look(1280, 900)
 
     def test_a_pass_shows_its_coverage(self):
@@ -159,9 +160,10 @@ class Searches(browser.Test):
         texts = dict.fromkeys(("sentence", "note", "replay", "mark", "command", "run"), HOSTILE)
         for day in (1, 2):
             summary = make_search(
-                self.store, day, tested={"system": HOSTILE, "version": HOSTILE}, sentence=f"{HOSTILE}. {HOSTILE}", advice=HOSTILE,
-                findings=[finding(HOSTILE, HOSTILE, injected={HOSTILE: 1}, rounds=[HOSTILE], messages={HOSTILE: HOSTILE}, **texts)],
-                faults=[{"name": HOSTILE, "unavailable": HOSTILE}], faults_excluded=HOSTILE, gaps=[HOSTILE],
+                self.store, day, tested={"system": HOSTILE, "version": HOSTILE}, sentence=f"{HOSTILE}. {HOSTILE}",
+                findings=[finding(HOSTILE, HOSTILE, injected={HOSTILE: 1}, rounds=[HOSTILE], messages={HOSTILE: HOSTILE},
+                                  **texts)],
+                faults=[{"name": HOSTILE, "unavailable": HOSTILE}], faults_excluded=HOSTILE, gaps=[HOSTILE], advice=HOSTILE,
                 situations=[{"name": HOSTILE, "description": HOSTILE}], caveats=[{"text": HOSTILE}],
                 failed_variations=[{"name": HOSTILE, "sentence": HOSTILE}], assertions={"list": [{"name": HOSTILE}]})
         subprocess.run([ASSAY, "report", summary], check=True, stdout=subprocess.DEVNULL)
@@ -169,7 +171,8 @@ class Searches(browser.Test):
         for where in (*served, summary.with_suffix(".html")):
             self.browser.open(where)
             self.assertIn(HOSTILE, self.browser.run("return document.body.textContent"))
-            self.assertEqual(self.browser.run("return [window.ran, document.querySelectorAll('body script, img').length]"), [None, 0])
+            self.assertEqual(self.browser.run("return [window.ran, document.querySelectorAll('body script, img').length]"),
+                             [None, 0])
             self.assert_fits_a_phone()
 
 

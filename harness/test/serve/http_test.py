@@ -44,8 +44,8 @@ class Serve(unittest.TestCase):
         self.assertIn("sandbox allow-scripts", self.server.get(self.url + "report.html").headers["Content-Security-Policy"])
         report = self.server.get(self.url + "report.html?download").body
         self.assertEqual(report, (self.run_directory / "report.html").read_bytes())
-        self.assertEqual(re.sub(b'<p class="dim"><a id="back".*?</p>', b"", self.server.get(self.url + "report.html").body), report)
-        self.assertIn('id="back"', self.server.get(self.url + "report.html").text)
+        served = self.server.get(self.url + "report.html").body
+        self.assertEqual(re.subn(b'<p class="dim"><a id="back".*?</p>', b"", served), (report, 1))
         log = self.server.get(self.url + "nodes/n1/log")
         self.assertEqual(log.body, (self.run_directory / "nodes/n1/log").read_bytes())
         self.assertEqual([log.headers["Content-Type"], log.headers["X-Content-Type-Options"]],

@@ -34,7 +34,8 @@ class Searches(unittest.TestCase):
                 for row in self.server.rows("/findings.json")}
 
     def links(self, url):
-        return [urllib.parse.urljoin(url, html.unescape(link)) for link in re.findall('href="([^"]*)"', self.server.get(url).text)]
+        links = re.findall('href="([^"]*)"', self.server.get(url).text)
+        return [urllib.parse.urljoin(url, html.unescape(link)) for link in links]
 
     def test_a_search_that_did_not_pass_is_never_valid(self):
         for day, members in enumerate(({}, {"verdict": "vacuous"}, {"verdict": None}, {"verdict": "unknown", "interrupted": True},
@@ -96,7 +97,8 @@ class Searches(unittest.TestCase):
     def test_released_searches_open_once_with_working_links(self):
         for release in ("2c83d4f7", "a25ff351"):
             (self.store / release).mkdir()
-            subprocess.run(["tar", "-xf", RELEASED.parent.parent / release / "search.tar.zst", "-C", self.store / release], check=True)
+            archive = RELEASED.parent.parent / release / "search.tar.zst"
+            subprocess.run(["tar", "-xf", archive, "-C", self.store / release], check=True)
         rows = self.server.rows("/searches.json")
         self.assertEqual([(row["system"], row["state"], row["new"]) for row in rows], [("scripted", "invalid", 1)] * 2)
         for row in rows:
@@ -125,9 +127,12 @@ class Searches(unittest.TestCase):
 
     def test_a_known_finding_keeps_its_first_occurrence(self):
         make_search(self.store, 1, findings=[finding("log error: disk sda failed"), finding("crash", "kill")])
-        make_search(self.store, 2, findings=[finding("log error: disk * failed", known=True), finding("crash", "kill", earlier=True)])
-        make_search(self.store, 3, findings=[finding("crash", "kill", known=True, count=0), finding("panic", known=True, count=0)])
-        self.assertEqual(self.findings(), {"log error: disk * failed (no fault)": ("known", 1, 2, 1), "crash (kill)": ("known", 1, 1, 1)})
+        make_search(self.store, 2, findings=[finding("log error: disk * failed", known=True),
+                                             finding("crash", "kill", earlier=True)])
+        make_search(self.store, 3, findings=[finding("crash", "kill", known=True, count=0),
+                                             finding("panic", known=True, count=0)])
+        self.assertEqual(self.findings(), {"log error: disk * failed (no fault)": ("known", 1, 2, 1),
+                                           "crash (kill)": ("known", 1, 1, 1)})
 
     def test_copies_and_merged_shards_count_once(self):
         shards = [make_search(self.store / f"shard-{number}", 1, shard=number, findings=[finding("crash")]) for number in (1, 2)]
@@ -140,7 +145,8 @@ class Searches(unittest.TestCase):
         self.assertEqual([row["searches"] for row in self.server.rows("/findings.json")], [1])
 
     def test_links_lead_only_to_the_run_of_the_finding(self):
-        runs = [make_run(self.store / "db/own", day=5), make_run(self.store / "db/namesake", day=6), make_run(self.scratch / "db/out", day=5)]
+        runs = [make_run(self.store / "db/own", day=5), make_run(self.store / "db/namesake", day=6),
+                make_run(self.scratch / "db/out", day=5)]
         for run in runs:
             write(run / "report.html", "<body>")
         summary = make_search(self.store, 1, findings=[finding("crash", run=str(run), seed=5) for run in runs])
@@ -150,7 +156,8 @@ class Searches(unittest.TestCase):
         summary = make_search(self.store, 1, findings=[finding(f"log error: {SECRET}", replay=SECRET)], advice=SECRET)
         url = self.server.rows("/searches.json")[0]["url"]
         written = subprocess.run([ASSAY, "report", summary, "--output", "-"], check=True, capture_output=True, text=True).stdout
-        for text in (written, *(self.server.get(path).text for path in ("/", "/findings", "/findings.json", url, url + "?download"))):
+        served = [self.server.get(path).text for path in ("/", "/findings", "/findings.json", url, url + "?download")]
+        for text in (written, *served):
             self.assertIn("log error: XXXXXXXXXX", text)
             self.assertNotIn("x9z", text)
 
