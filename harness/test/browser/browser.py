@@ -119,6 +119,17 @@ class Test(unittest.TestCase):
         cls.browser = Browser()
         cls.addClassCleanup(cls.browser.close)
 
+    def texts(self, selector):
+        return self.browser.run("return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)", selector)
+
+    def expect(self, selector, texts):
+        self.browser.wait(lambda: self.texts(selector) == texts, f"{selector} to be {texts}")
+
+    def follow(self, selector):
+        """Finds and clicks a link in one script, because a live page can replace it between two commands."""
+        self.browser.find(selector)
+        self.browser.run("document.querySelector(arguments[0]).click()", selector)
+
     def tearDown(self):
         self.assertEqual(self.browser.errors(), [], "errors on the page's console")
 

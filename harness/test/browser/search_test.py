@@ -43,17 +43,6 @@ class Searches(browser.Test):
     def search(self, exit_code, *flags, **options):
         self.assertEqual(self.start("--for", "1s", "--nemesis", "none", *flags, **options).wait(300), exit_code)
 
-    def texts(self, selector):
-        return self.browser.run("return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)", selector)
-
-    def expect(self, selector, texts):
-        self.browser.wait(lambda: self.texts(selector) == texts, f"{selector} to be {texts}")
-
-    def follow(self, selector):
-        """Finds and clicks a link in one script, because a live page can replace it between two commands."""
-        self.browser.find(selector)
-        self.browser.run("document.querySelector(arguments[0]).click()", selector)
-
     def open_newest(self, state):
         self.browser.open(self.server.url)
         self.expect(".of-searches tbody:first-of-type .state:first-child", [state])

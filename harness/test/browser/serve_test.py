@@ -21,17 +21,6 @@ class Serve(browser.Test):
         self.addCleanup(self.server.stop)
         self.addCleanup(self.browser.driver.get, "about:blank")
 
-    def texts(self, selector):
-        return self.browser.run("return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)", selector)
-
-    def expect(self, selector, texts):
-        self.browser.wait(lambda: self.texts(selector) == texts, f"{selector} to be {texts}")
-
-    def follow_live(self, selector):
-        """Finds and clicks a link in one script, because a live page can replace it between two commands."""
-        self.browser.find(selector)
-        self.browser.run("document.querySelector(arguments[0]).click()", selector)
-
     def test_list_filter_sort_and_open(self):
         self.serve()
         make_run(self.store / "a/1", day=1, operations=900)
@@ -64,7 +53,7 @@ class Serve(browser.Test):
         self.addCleanup(run.wait)
         self.addCleanup(run.terminate)
         self.expect("td .state", ["running"])
-        self.follow_live("td.time a")
+        self.follow("td.time a")
         self.browser.find("#now")
         self.browser.run("window.stays = true")
 
@@ -77,7 +66,7 @@ class Serve(browser.Test):
         run.send_signal(signal.SIGINT)
         self.expect("h1 .state", ["interrupted"])
         self.assertTrue(self.browser.run("return window.stays"))
-        self.follow_live("a[href='report.html']")
+        self.follow("a[href='report.html']")
         self.browser.find("canvas")  # The report's script runs.
         self.assertEqual(self.browser.run("return window.origin"), "null")  # The sandbox gives the report an opaque origin.
         downloads = self.scratch / "downloads"
