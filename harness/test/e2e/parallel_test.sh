@@ -98,7 +98,7 @@ given 'nodes_5:overlap nodes_5.*crowded:dead nodes_5((?!crowded).)*$:failed' 0 '
 unset PEERS
 bugs='pause-one:lost'
 given "$bugs" 1 '' --seeds 1 --nemesis kill-all,pause-one,partition-one,stop-one
-run=$(echo store/db/2*)
+run=$(echo store/db/[0-9]*)
 tries() { rm -f calls; "$driver" "$1" "$run" --trust "${@:2}"; }
 for jobs in 1 4; do
   PEERS=$jobs BUGS=$bugs expect 0 '"faults": ?1,.*"tries": ?5, ?"recurred": ?5' tries shrink --schedule --jobs $jobs --json
@@ -109,7 +109,7 @@ for jobs in 1 4; do
 done
 PEERS=4 BUGS=crowded:dead expect 0 'Probably fixed' tries replay --confirm --jobs 4
 given '.:dead' 1 '' --seeds 1 --nemesis kill-all
-run=$(echo store/db/2*)
+run=$(echo store/db/[0-9]*)
 BUGS=.:dead expect 1 'one try at a time' tries replay --tries 3 --jobs 4
 is "$(peak)" 1
 describe 'tmp shared'

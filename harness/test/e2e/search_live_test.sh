@@ -6,7 +6,7 @@ cd "$scratch" || exit 1
 needs namespaces fuse
 cp "$ASSAY_BIN/../test/assay-calibration" db/calibration
 echo 'variables BUG SYNC' >>db/system
-search=("$assay" run --system ./db --for 8m --seeds 1..5 --time 4s --final 0s --rate 500)
+search=("$assay" run --system ./db --for 8m --seeds 1..6 --time 4s --final 0s --rate 500)
 
 expect 0 '' "${search[@]}"
 # A slow disk delays only syncs.
