@@ -95,14 +95,16 @@ static void print_rows(FILE *out, const json_t *list, bool never_reached, const 
   json_decref(rows);
 }
 
+const struct table_column assertion_series_columns[4] = {{"assertion", "name"},
+                                                         {"type", "type"},
+                                                         {"runs that reached it", "runs_reached"},
+                                                         {"runs that failed it", "runs_failed"}};
+
 void assertions_print_series(FILE *out, const json_t *assertions) {
-  static const struct table_column seen[] = {{"assertion", "name"},
-                                             {"type", "type"},
-                                             {"runs that reached it", "runs_reached"},
-                                             {"runs that failed it", "runs_failed"}};
   static const struct table_column missed[] = {
       {"assertion that no run reached", "name"}, {"type", "type"}, {"place", "place"}};
-  print_rows(out, json_object_get(assertions, "list"), false, seen, ARRAY_SIZE(seen));
+  print_rows(out, json_object_get(assertions, "list"), false, assertion_series_columns,
+             ARRAY_SIZE(assertion_series_columns));
   print_rows(out, json_object_get(assertions, "list"), true, missed, ARRAY_SIZE(missed));
 }
 

@@ -37,6 +37,6 @@ void assertions_print_series(FILE *out, const json_t *assertions);
 /* Prints one line with the counts of a run's assertions, if it has any. */
 void assertions_print_counts(FILE *out, const json_t *result);
 
-extern const struct table_column assertion_columns[7];
+extern const struct table_column assertion_columns[7], assertion_series_columns[4];
 
 #endif

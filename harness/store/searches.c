@@ -23,13 +23,35 @@ char *searches_path_with(const char *summary_path, const char *suffix) {
   return (char *)path.data;
 }
 
+char *searches_name_of(const char *summary_path) {
+  return searches_path_with(basename(summary_path), "");
+}
+
+/* Cuts "-TIME" off a name, and returns that time, or -1. */
+static int64_t take_time(char *name) {
+  for (char *dash = strchr(name, '-'); dash; dash = strchr(dash + 1, '-')) {
+    const int64_t time_s = store_time_of_name(dash + 1);
+    if (time_s >= 0) {
+      *dash = '\0';
+      return time_s;
+    }
+  }
+  return -1;
+}
+
 int64_t searches_time_of_name(const char *path) {
-  char *name = searches_path_with(basename(path), "");
-  int64_t time_s = -1;
-  for (const char *dash = strchr(name, '-'); dash && time_s < 0; dash = strchr(dash + 1, '-'))
-    time_s = store_time_of_name(dash + 1);
+  char *name = searches_name_of(path);
+  const int64_t time_s = take_time(name);
   free(name);
   return time_s;
+}
+
+char *searches_test_of_name(const char *path) {
+  char *name = searches_name_of(path);
+  take_time(name);
+  char *test = xstrdup(name + (text_begins(text_of(name), text_of("search-")) ? strlen("search-") : 0));
+  free(name);
+  return test;
 }
 
 static char *directory_of(const char *path) {

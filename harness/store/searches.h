@@ -8,7 +8,7 @@
 
 /* The directory of a store that has the summary and the page of each search */
 #define STORE_SEARCHES "searches"
-/* Gives the runs of a search the name of its summary, without ".json". */
+/* Gives the runs of a search its name, from searches_name_of(). */
 #define SEARCH_VARIABLE "ASSAY_SEARCH"
 /* The summary of a long search with many jobs is too large for document_read(). */
 #define SUMMARY_BYTES_MAX ((size_t)1 << 30)
@@ -24,6 +24,10 @@ bool searches_is_summary_name(const char *name);
 /* Returns the start of a search in seconds since the epoch, from the name that searches_claim() gave its
  * summary. Returns -1 for any other name. */
 int64_t searches_time_of_name(const char *path);
+/* Returns the NAME of search-NAME-TIME.json or search-NAME.json, which the caller frees. */
+char *searches_test_of_name(const char *path);
+/* Returns the name by which the runs of a search know it, search-NAME-TIME, which the caller frees. */
+char *searches_name_of(const char *summary_path);
 
 /* Returns the path without ".json" and with `suffix`, which the caller frees. */
 char *searches_path_with(const char *summary_path, const char *suffix);

@@ -68,7 +68,7 @@ static int explore(struct search *search) {
   int64_t due_ns = 0;
   bool has_launched = false; /* That leaves the summary as it is. */
   struct jobs *jobs = &search->series.jobs;
-  char *name = searches_path_with(basename(search->summary_path), "");
+  char *name = searches_name_of(search->summary_path);
   setenv(SEARCH_VARIABLE, name, true);
   free(name);
   search_survey(search);

@@ -197,10 +197,6 @@ static void append_table(struct bytes *page, const char *title, const struct tab
 }
 
 void search_append_coverage(struct bytes *page, const struct search_view *view) {
-  static const struct table_column assertions[] = {{"assertion", "name"},
-                                                   {"type", "type"},
-                                                   {"runs that reached it", "runs_reached"},
-                                                   {"runs that failed it", "runs_failed"}};
   const json_t *summary = view->summary;
   if (document_integer(summary, "seeds", 0) == 0)
     return;
@@ -209,7 +205,8 @@ void search_append_coverage(struct bytes *page, const struct search_view *view) 
   append_faults(page, summary);
   append_situations(page, summary);
   append_settings(page, summary);
-  append_table(page, "Assertions", assertions, ARRAY_SIZE(assertions), assertions_listed(summary));
+  append_table(page, "Assertions", assertion_series_columns, ARRAY_SIZE(assertion_series_columns),
+               assertions_listed(summary));
   append_table(page, "Features", feature_columns, ARRAY_SIZE(feature_columns),
                json_object_get(summary, "features"));
   html_raw(page, "</section>\n");

@@ -47,12 +47,10 @@ static void add_kind(json_t *kinds, const char *kind) {
 }
 
 json_t *search_tested_kinds(const json_t *summary) {
+  if (document_integer(summary, "valid", 0) <= 0 && document_integer(summary, "invalid", 0) <= 0)
+    return nullptr;
   json_t *tested = json_array(), *fault;
   size_t i;
-  if (document_integer(summary, "valid", 0) <= 0 && document_integer(summary, "invalid", 0) <= 0) {
-    json_decref(tested);
-    return nullptr;
-  }
   json_array_foreach(json_object_get(summary, "faults"), i, fault) {
     const char *name = document_string(fault, "name", "");
     const unsigned kinds = kinds_of_fault(name);
@@ -63,8 +61,8 @@ json_t *search_tested_kinds(const json_t *summary) {
       add_kind(tested, json_string_value(json_array_get(names, k)));
     if (kinds_include(kinds, kinds_named("kill"))) /* The names omit it for a power loss. */
       add_kind(tested, "kill");
-    if (kinds ==
-        0) /* An action of the system is its own kind, and only its search has it in the catalogue. */
+    /* An action of the system is its own kind, and only its search has it in the catalogue. */
+    if (kinds == 0)
       add_kind(tested, name);
     json_decref(names);
   }

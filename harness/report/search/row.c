@@ -105,13 +105,9 @@ static void set_identity(json_t *row, const char *path) {
   json_object_set_new(row, "time",
                       json_is_string(began) ? json_incref(began)
                                             : document_time(named_s >= 0 ? named_s : info.st_mtime));
-  char *name = searches_path_with(basename(file), "");
-  for (char *dash = strchr(name, '-'); dash; dash = strchr(dash + 1, '-'))
-    if (store_time_of_name(dash + 1) >= 0)
-      *dash = '\0';
-  const size_t prefix = text_begins(text_of(name), text_of("search-")) ? strlen("search-") : 0;
+  char *name = searches_test_of_name(file);
   if (!document_string(row, "name", nullptr))
-    json_object_set_new(row, "name", document_text(name + prefix));
+    json_object_set_new(row, "name", document_text(name));
   if (!document_string(row, "system", nullptr))
     json_object_set(row, "system", json_object_get(row, "name"));
   free(name);
@@ -212,8 +208,7 @@ static bool has_made(const json_t *search, const json_t *run_row) {
   const char *run = document_string(run_row, "path", ""), *name = store_run_name(run),
              *made_by = document_string(run_row, "search", nullptr);
   char *store = searches_store_of(document_string(search, "path", "")), *expected = path_join(store, name),
-       *own_name = searches_path_with(
-           basename(document_string(search, "file", document_string(search, "path", ""))), "");
+       *own_name = searches_name_of(document_string(search, "file", document_string(search, "path", "")));
   bool is_own = made_by && strcmp(made_by, own_name) == 0;
   const json_t *findings = json_object_get(search, "findings");
   for (size_t i = 0; !made_by && i < json_array_size(findings); i++)

@@ -19,13 +19,12 @@ static json_t *searches_with(struct catalogue *catalogue, json_t *row) {
 }
 
 static void append_actions(struct bytes *page, const struct place *summary, const json_t *row) {
-  char *name = searches_path_with(document_string(row, "file", place_name(summary)), "");
-  const char *slash = strrchr(name, '/');
+  char *name = searches_name_of(document_string(row, "file", place_name(summary)));
   html_raw(page, "<nav class=\"actions\">");
   /* The runs of an older release do not name their search, and those of a merge name their shards. */
   if (json_object_get(row, "began") && !json_object_get(row, "joined")) {
     html_raw(page, "<a href=\"/runs?search=");
-    url_append(page, slash ? slash + 1 : name);
+    url_append(page, name);
     html_raw(page, "\">Kept runs</a>");
   }
   layout_link(page, place_name(summary), "", "Summary");
