@@ -13,17 +13,19 @@ static int64_t time_of(const json_t *object, const char *member, int64_t otherwi
   return MAX(-TIME_MAX_NS, MIN(document_integer(object, member, otherwise), TIME_MAX_NS));
 }
 
-/* A diagnosis has either a response with its rival, or two primaries. Older ones lack the overlap. */
+/* A diagnosis has either a response with the competing leader, or two primaries. Older ones lack the overlap.
+ */
 json_t *split_of(const json_t *diagnosis) {
   const json_t *primaries = json_object_get(diagnosis, "primaries"),
-               *rival = json_object_get(diagnosis, "rival"), *answer = json_object_get(diagnosis, "answer"),
+               *competitor = json_object_get(diagnosis, "rival"),
+               *answer = json_object_get(diagnosis, "answer"),
                *overlap = json_object_get(diagnosis, "overlap"),
-               *first = rival ? answer : json_array_get(primaries, 0),
-               *second = rival ?: json_array_get(primaries, 1);
+               *first = competitor ? answer : json_array_get(primaries, 0),
+               *second = competitor ?: json_array_get(primaries, 1);
   if (!document_is(diagnosis, "kind", "split-brain") || !first || !second)
     return json_null();
   const int64_t from_ns = time_of(overlap, "from_ns", time_of(second, "since_ns", 0)),
-                to_ns = rival ? time_of(answer, "at_ns", from_ns) : time_of(overlap, "to_ns", from_ns);
+                to_ns = competitor ? time_of(answer, "at_ns", from_ns) : time_of(overlap, "to_ns", from_ns);
   return json_pack("{s:I, s:I, s:[I, I]}", "from", (json_int_t)from_ns, "to", (json_int_t)MAX(from_ns, to_ns),
                    "nodes", (json_int_t)document_integer(first, "node", 0),
                    (json_int_t)document_integer(second, "node", 0));

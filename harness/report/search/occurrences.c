@@ -12,13 +12,13 @@
 #include "harness/store/logs/message.h"
 
 /* A finding in one search */
-struct sighting {
+struct observation {
   const json_t *finding;
   size_t search, number;
   const char *class;
   bool is_known;
   size_t kinds;
-  const struct sighting *leader;
+  const struct observation *leader;
 };
 
 /* ---- The searches ---- */
@@ -78,8 +78,8 @@ static json_t *searches_of(const json_t *rows, const char *system) {
 
 /* ---- Grouping ---- */
 
-static bool has_kinds_of(const struct sighting *sighting, const struct sighting *leader) {
-  const json_t *own = json_object_get(sighting->finding, "faults"), *kind;
+static bool has_kinds_of(const struct observation *observation, const struct observation *leader) {
+  const json_t *own = json_object_get(observation->finding, "faults"), *kind;
   size_t i;
   json_array_foreach(json_object_get(leader->finding, "faults"), i, kind) {
     if (!document_lists(own, json_string_value(kind) ?: ""))
@@ -88,33 +88,34 @@ static bool has_kinds_of(const struct sighting *sighting, const struct sighting 
   return true;
 }
 
-static bool has_place_of(const struct sighting *sighting, const struct sighting *leader) {
+static bool has_place_of(const struct observation *observation, const struct observation *leader) {
   const char *failure = document_string(leader->finding, "failure", nullptr);
-  const bool has_place = json_object_get(sighting->finding, "place") != nullptr;
-  if (failure && !document_is(sighting->finding, "failure", failure))
+  const bool has_place = json_object_get(observation->finding, "place") != nullptr;
+  if (failure && !document_is(observation->finding, "failure", failure))
     return false;
   if (!json_object_get(leader->finding, "place"))
     return !has_place || leader->is_known;
-  return has_place && crashes_are_neighbours(leader->finding, sighting->finding);
+  return has_place && crashes_are_neighbours(leader->finding, observation->finding);
 }
 
-static bool joins(const struct sighting *sighting, const struct sighting *leader) {
-  const char *message = class_message(sighting->class), *pattern = class_message(leader->class);
-  const bool is_same_class = strcmp(sighting->class, leader->class) == 0;
+static bool joins(const struct observation *observation, const struct observation *leader) {
+  const char *message = class_message(observation->class), *pattern = class_message(leader->class);
+  const bool is_same_class = strcmp(observation->class, leader->class) == 0;
   /* Its message identifies a log error under any fault. */
   if (message && pattern)
     return is_same_class ||
-           (leader->is_known && !sighting->is_known && log_message_matches(pattern, message));
-  if (!is_same_class || !has_kinds_of(sighting, leader) || !has_place_of(sighting, leader))
+           (leader->is_known && !observation->is_known && log_message_matches(pattern, message));
+  if (!is_same_class || !has_kinds_of(observation, leader) || !has_place_of(observation, leader))
     return false;
-  if (sighting->kinds == leader->kinds)
+  if (observation->kinds == leader->kinds)
     return true;
-  return !sighting->is_known && (leader->is_known || !document_boolean(sighting->finding, "shrunk", false));
+  return !observation->is_known &&
+         (leader->is_known || !document_boolean(observation->finding, "shrunk", false));
 }
 
 /* Known findings lead, and then those with the fewest kinds. */
 static int by_precedence(const void *a, const void *b) {
-  const struct sighting *one = *(struct sighting *const *)a, *other = *(struct sighting *const *)b;
+  const struct observation *one = *(struct observation *const *)a, *other = *(struct observation *const *)b;
   return COMPARE(other->is_known, one->is_known) ?: COMPARE(one->kinds, other->kinds) ?: COMPARE(one, other);
 }
 
@@ -124,18 +125,18 @@ struct leaders {
   json_t *patterns;       /* The known log errors with a *, which cover other classes too */
 };
 
-/* The last leader that fits has the most kinds in common with the sighting. */
-static const struct sighting *find_leader(const struct sighting *sightings, const json_t *indexes,
-                                          const struct sighting *sighting) {
+/* The last leader that fits has the most kinds in common with the observation. */
+static const struct observation *find_leader(const struct observation *observations, const json_t *indexes,
+                                             const struct observation *observation) {
   for (size_t i = json_array_size(indexes); i-- > 0;) {
-    const struct sighting *leader = &sightings[json_integer_value(json_array_get(indexes, i))];
-    if (joins(sighting, leader))
+    const struct observation *leader = &observations[json_integer_value(json_array_get(indexes, i))];
+    if (joins(observation, leader))
       return leader;
   }
   return nullptr;
 }
 
-static void add_leader(const struct leaders *leaders, const struct sighting *leader, ptrdiff_t index) {
+static void add_leader(const struct leaders *leaders, const struct observation *leader, ptrdiff_t index) {
   json_t *by_class = leader->is_known ? leaders->known : leaders->others;
   if (!json_object_get(by_class, leader->class))
     json_object_set_new(by_class, leader->class, json_array());
@@ -144,21 +145,21 @@ static void add_leader(const struct leaders *leaders, const struct sighting *lea
     json_array_append_new(leaders->patterns, json_integer(index));
 }
 
-static void choose_leaders(struct sighting *sightings, size_t count) {
-  struct sighting **order = (struct sighting **)xcalloc(count + 1, sizeof *order);
+static void choose_leaders(struct observation *observations, size_t count) {
+  struct observation **order = (struct observation **)xcalloc(count + 1, sizeof *order);
   const struct leaders leaders = {json_object(), json_object(), json_array()};
   for (size_t i = 0; i < count; i++)
-    order[i] = &sightings[i];
+    order[i] = &observations[i];
   qsort((void *)order, count, sizeof *order, by_precedence);
   for (size_t i = 0; i < count; i++) {
-    struct sighting *sighting = order[i];
-    const json_t *const lists[] = {json_object_get(leaders.known, sighting->class), leaders.patterns,
-                                   json_object_get(leaders.others, sighting->class)};
-    for (size_t list = 0; list < ARRAY_SIZE(lists) && !sighting->leader; list++)
-      sighting->leader = find_leader(sightings, lists[list], sighting);
-    if (!sighting->leader) {
-      sighting->leader = sighting;
-      add_leader(&leaders, sighting, sighting - sightings);
+    struct observation *observation = order[i];
+    const json_t *const lists[] = {json_object_get(leaders.known, observation->class), leaders.patterns,
+                                   json_object_get(leaders.others, observation->class)};
+    for (size_t list = 0; list < ARRAY_SIZE(lists) && !observation->leader; list++)
+      observation->leader = find_leader(observations, lists[list], observation);
+    if (!observation->leader) {
+      observation->leader = observation;
+      add_leader(&leaders, observation, observation - observations);
     }
   }
   json_decref(leaders.patterns);
@@ -167,18 +168,19 @@ static void choose_leaders(struct sighting *sightings, size_t count) {
   free((void *)order);
 }
 
-static size_t list_sightings(const json_t *searches, struct sighting **sightings) {
+static size_t list_observations(const json_t *searches, struct observation **observations) {
   size_t count = 0, capacity = 0, search, i;
   const json_t *row, *finding;
   json_array_foreach(searches, search, row) {
     json_array_foreach(json_object_get(row, "findings"), i, finding) {
-      ARRAY_MAKE_ROOM(*sightings, count, capacity);
-      (*sightings)[count++] = (struct sighting){.finding = finding,
-                                                .search = search,
-                                                .number = i + 1,
-                                                .class = document_string(finding, "class", ""),
-                                                .is_known = document_boolean(finding, "known", false),
-                                                .kinds = json_array_size(json_object_get(finding, "faults"))};
+      ARRAY_MAKE_ROOM(*observations, count, capacity);
+      (*observations)[count++] =
+          (struct observation){.finding = finding,
+                               .search = search,
+                               .number = i + 1,
+                               .class = document_string(finding, "class", ""),
+                               .is_known = document_boolean(finding, "known", false),
+                               .kinds = json_array_size(json_object_get(finding, "faults"))};
     }
   }
   return count;
@@ -187,25 +189,25 @@ static size_t list_sightings(const json_t *searches, struct sighting **sightings
 /* ---- Rows ---- */
 
 /* A summary also lists the known findings that did not recur, and those that --continue has carried over. */
-static bool has_occurred(const struct sighting *sighting) {
-  return document_integer(sighting->finding, "count", 0) > 0 &&
-         !document_boolean(sighting->finding, "earlier", false);
+static bool has_occurred(const struct observation *observation) {
+  return document_integer(observation->finding, "count", 0) > 0 &&
+         !document_boolean(observation->finding, "earlier", false);
 }
 
-/* Sightings must come in the order of their searches. */
-static void add_sighting(json_t *row, const struct sighting *sighting, const json_t *search) {
+/* Observations must come in the order of their searches. */
+static void add_observation(json_t *row, const struct observation *observation, const json_t *search) {
   json_t *occurrences = json_object_get(row, "occurrences");
-  json_object_set_new(row, "state", json_string(sighting->is_known ? "known" : "new"));
-  if (!has_occurred(sighting))
+  json_object_set_new(row, "state", json_string(observation->is_known ? "known" : "new"));
+  if (!has_occurred(observation))
     return;
   const json_t *last = json_array_get(occurrences, json_array_size(occurrences) - 1);
-  if (document_integer(last, "search", -1) != (int64_t)sighting->search)
+  if (document_integer(last, "search", -1) != (int64_t)observation->search)
     document_set(row, "searches", document_integer(row, "searches", 0) + 1);
-  json_array_append_new(occurrences,
-                        json_pack("{s:I, s:I, s:O?, s:b, s:O?}", "search", (json_int_t)sighting->search,
-                                  "number", (json_int_t)sighting->number, "count",
-                                  json_object_get(sighting->finding, "count"), "known", sighting->is_known,
-                                  "title", json_object_get(sighting->finding, "title")));
+  json_array_append_new(
+      occurrences,
+      json_pack("{s:I, s:I, s:O?, s:b, s:O?}", "search", (json_int_t)observation->search, "number",
+                (json_int_t)observation->number, "count", json_object_get(observation->finding, "count"),
+                "known", observation->is_known, "title", json_object_get(observation->finding, "title")));
   if (!last) {
     json_object_set(row, "first_time", json_object_get(search, "time"));
     json_object_set(row, "first_version", json_object_get(search, "version"));
@@ -233,26 +235,26 @@ static void add_last_occurrence(json_t *row, const json_t *searches) {
 
 struct search_occurrences occurrences_of(const json_t *rows, const char *system) {
   struct search_occurrences occurrences = {.searches = searches_of(rows, system), .findings = json_array()};
-  struct sighting *sightings = nullptr;
-  const size_t count = list_sightings(occurrences.searches, &sightings);
+  struct observation *observations = nullptr;
+  const size_t count = list_observations(occurrences.searches, &observations);
   json_t **groups = (json_t **)xcalloc(count + 1, sizeof *groups); /* By the index of the leader */
-  choose_leaders(sightings, count);
+  choose_leaders(observations, count);
   for (size_t i = 0; i < count; i++) {
-    const struct sighting *leader = sightings[i].leader;
-    json_t **group = &groups[leader - sightings];
+    const struct observation *leader = observations[i].leader;
+    json_t **group = &groups[leader - observations];
     if (!*group)
       *group = json_pack("{s:s, s:s, s:O*, s:[]}", "system", system, "title",
                          document_string(leader->finding, "title", "?"), "faults",
                          json_object_get(leader->finding, "faults"), "occurrences");
-    add_sighting(*group, &sightings[i], json_array_get(occurrences.searches, sightings[i].search));
+    add_observation(*group, &observations[i], json_array_get(occurrences.searches, observations[i].search));
   }
   for (size_t search = json_array_size(occurrences.searches), end = count; search-- > 0;) {
     size_t begin = end;
-    while (begin > 0 && sightings[begin - 1].search == search)
+    while (begin > 0 && observations[begin - 1].search == search)
       begin--;
     for (size_t i = begin; i < end; i++) {
-      json_t *group = groups[sightings[i].leader - sightings];
-      if (!has_occurred(&sightings[i]) || json_object_get(group, "searches_since"))
+      json_t *group = groups[observations[i].leader - observations];
+      if (!has_occurred(&observations[i]) || json_object_get(group, "searches_since"))
         continue;
       add_last_occurrence(group, occurrences.searches);
       json_array_append(occurrences.findings, group);
@@ -262,7 +264,7 @@ struct search_occurrences occurrences_of(const json_t *rows, const char *system)
   for (size_t i = 0; i < count; i++)
     json_decref(groups[i]);
   free((void *)groups);
-  free(sightings);
+  free(observations);
   return occurrences;
 }
 
